@@ -267,7 +267,9 @@ func (d *Decider) applyForeignRules(e *Entity, out *Decision) {
 		return
 	}
 	right, rule := policy.MatchEntity(e)
-	out.Cause, out.Rule, out.Restricted = CauseRule, rule, false
+	out.Cause = CauseRule
+	out.Rule = rule
+	out.Restricted = false
 	out.Has = max(min(out.Has, right), model.RightView)
 }
 

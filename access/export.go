@@ -78,7 +78,8 @@ func (e *Export) validate() error {
 	}
 	names := slices.Concat(e.Kinds, e.ExceptKinds)
 	for _, h := range e.Hide {
-		if names = append(names, h.Name); h.Kind != "" {
+		names = append(names, h.Name)
+		if h.Kind != "" {
 			names = append(names, h.Kind)
 		}
 	}

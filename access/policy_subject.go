@@ -84,7 +84,8 @@ func (p *Policy) MatchEntity(e *Entity) (right model.Right, rule int) {
 	own := verdict{}
 	ahead := p.rules
 	if i := slices.IndexFunc(p.rules, func(r policyRule) bool { return r.matches(text) }); i >= 0 {
-		own, ahead = verdict{p.rules[i].right, p.rules[i].number}, p.rules[:i+1]
+		own = verdict{p.rules[i].right, p.rules[i].number}
+		ahead = p.rules[:i+1]
 	}
 	v := p.rules.decide(e, ahead, own)
 	return v.right, v.rule

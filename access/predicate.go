@@ -62,7 +62,8 @@ func (p *Policy) Predicate(columns Columns, need model.Right) Predicate {
 		sql.WriteString(" WHEN " + where.SQL + " THEN " + verdict)
 		out.Args = append(out.Args, where.Args...)
 	}
-	if out.SQL = last; sql.Len() > 0 {
+	out.SQL = last
+	if sql.Len() > 0 {
 		out.SQL = "(CASE" + sql.String() + " ELSE " + last + " END)"
 	}
 	return out

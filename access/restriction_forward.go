@@ -18,7 +18,8 @@ func (d *Decider) Restrict(who Principal, mounts []Mount) *Restriction {
 	out := &Restriction{Scoped: who.Scope != nil}
 	if who.Link != "" {
 		received := d.restrictionOf(&who)
-		out.Scoped, out.Partial = out.Scoped || received.Scoped, received.Partial
+		out.Scoped = out.Scoped || received.Scoped
+		out.Partial = received.Partial
 	} else if d.guaranteed(&who, model.Everything) == model.RightAdminister {
 		out.All = true
 		return out

@@ -121,7 +121,8 @@ func partKey(e Export, paths []model.Pattern, people Area) string {
 		Secrets: e.Secrets, People: e.People,
 	}
 	for _, sort := range e.Without {
-		if form.Without = append(form.Without, sort.String()); sort == model.EntryEvent {
+		form.Without = append(form.Without, sort.String())
+		if sort == model.EntryEvent {
 			form.Events = 0
 		}
 	}

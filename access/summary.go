@@ -128,7 +128,8 @@ func (rules ruleList) onWhole(patterns []model.Pattern) verdict {
 	v := verdict{right: model.RightView}
 	for _, pattern := range patterns {
 		r := rules.matchWhole(pattern)
-		if v.rule = r.number; r.right == model.RightNone {
+		v.rule = r.number
+		if r.right == model.RightNone {
 			return verdict{rule: r.number}
 		}
 	}

@@ -35,7 +35,8 @@ func takeDigits(to, text []byte) []byte {
 	for from := 0; from < len(text); from += maskBytes {
 		for mask := digitMask(text[from:]); mask != 0; mask &= mask - 1 {
 			at := from + bits.TrailingZeros64(mask)
-			to, text[at] = append(to, text[at]), '0'
+			to = append(to, text[at])
+			text[at] = '0'
 		}
 	}
 	return to

@@ -52,7 +52,8 @@ func decodeDirectory(content []byte) (blocks []summary, err error) {
 		if !validCount || !ascending {
 			return nil, errMalformed
 		}
-		blocks, last = append(blocks, b), b.last
+		blocks = append(blocks, b)
+		last = b.last
 	}
 	return blocks, in.end()
 }

@@ -63,7 +63,8 @@ func (c *Cursor) mayHaveWords() bool {
 	if errors.Is(err, ErrDamaged) {
 		return true // without the filter, the messages have to be read
 	}
-	if c.err = err; err != nil {
+	c.err = err
+	if err != nil {
 		return false
 	}
 	return mayHaveAll(filter, c.query.Words) || !mayHaveAll(filter, splitMarks) && c.mayHaveUnspaced()

@@ -90,7 +90,8 @@ func (f *File) ScanWith(scratch *Scratch, from Source, index int, q *Query) *Cur
 	keys := c.identity.keys
 	first := sort.Search(len(keys), func(i int) bool { return keys[i] > q.After })
 	until, _ := slices.BinarySearch(keys, q.Before)
-	if c.row, c.left = first-1, until-first; q.Newest {
+	c.row, c.left = first-1, until-first
+	if q.Newest {
 		c.row, c.step = until, -1
 	}
 	return c
@@ -113,7 +114,8 @@ func (c *Cursor) Next() bool {
 		c.Damaged = false
 		c.loaded = 0
 		if (c.matches() || c.Damaged) && c.err == nil {
-			c.Row.Number, c.Row.Severity = c.identity.numbers[c.row], c.identity.severities[c.row]
+			c.Row.Number = c.identity.numbers[c.row]
+			c.Row.Severity = c.identity.severities[c.row]
 			return true
 		}
 	}
@@ -141,11 +143,13 @@ func (c *Cursor) templateMatches() bool {
 		return false
 	}
 	if c.templateResults == nil {
-		c.templateResults, c.templateOf = make([]int8, len(column.templates)), column.rows
+		c.templateResults = make([]int8, len(column.templates))
+		c.templateOf = column.rows
 	}
 	id := column.rows[c.row]
 	if c.templateResults[id] == 0 {
-		if c.templateResults[id] = -1; c.query.Template(column.templates[id]) {
+		c.templateResults[id] = -1
+		if c.query.Template(column.templates[id]) {
 			c.templateResults[id] = 1
 		}
 	}

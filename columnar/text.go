@@ -33,7 +33,8 @@ type textWriter struct {
 
 // add appends a row. The template and the digits that it returns are valid until the next call.
 func (t *textWriter) add(text []byte) (id int64, template, digits []byte) {
-	template, before := append(t.scratch[:0], text...), len(t.digits)
+	template = append(t.scratch[:0], text...)
+	before := len(t.digits)
 	t.scratch, t.digits = template, takeDigits(t.digits, template)
 	digits = t.digits[before:]
 
@@ -68,7 +69,8 @@ func (t *textWriter) finish() (templates, digits []byte) {
 	digits = slices.Grow(t.parts[1][:0], total)[:total]
 	left := t.digits
 	for row, id := range t.rows {
-		if refs[row] = id + 1; id == seen {
+		refs[row] = id + 1
+		if id == seen {
 			refs[row], seen = 0, seen+1
 		}
 		at, step := next[id], t.uses[id]
@@ -118,7 +120,8 @@ func decodeTemplates(in input, rows int) (*templateColumn, error) {
 			seen++
 			ref = seen
 		}
-		if c.rows[row] = ref - 1; ref < 1 || uint64(ref) > count {
+		c.rows[row] = ref - 1
+		if ref < 1 || uint64(ref) > count {
 			return nil, errMalformed
 		}
 	}

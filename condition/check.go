@@ -43,7 +43,8 @@ var checkEnvironment = sync.OnceValues(func() (*cel.Env, error) {
 	if err != nil {
 		return nil, err
 	}
-	one, two := []*cel.Type{cel.DynType}, []*cel.Type{cel.DynType, cel.DynType}
+	one := []*cel.Type{cel.DynType}
+	two := []*cel.Type{cel.DynType, cel.DynType}
 	options := []cel.EnvOption{
 		cel.Variable(recentIdent, cel.DynType),
 		cel.Function(windowCall, cel.Overload("window", two, cel.DynType, cel.BinaryBinding(func(of, key ref.Val) ref.Val {

@@ -58,7 +58,8 @@ func (c *Condition) Costly() bool { return c != nil && (c.fast == nil || c.match
 
 func (q *fastCompiler) expression(e ast.Expr) fastFunc {
 	if e.Kind() == ast.SelectKind && e.AsSelect().IsTestOnly() {
-		name, operand := e.AsSelect().FieldName(), e.AsSelect().Operand()
+		name := e.AsSelect().FieldName()
+		operand := e.AsSelect().Operand()
 		if operand.Kind() != ast.IdentKind || operand.AsIdent() != "fields" {
 			return nil
 		}
@@ -210,7 +211,8 @@ func (q *fastCompiler) comparison(call ast.CallExpr) fastFunc {
 	if call.FunctionName() == operators.In {
 		return q.inList(value, arguments[1])
 	}
-	holds, constant := comparisons[call.FunctionName()], q.constant(arguments[1])
+	holds := comparisons[call.FunctionName()]
+	constant := q.constant(arguments[1])
 	if holds == nil || constant == nil {
 		return nil
 	}
@@ -266,7 +268,8 @@ func (q *fastCompiler) field(e ast.Expr) (string, bool) {
 		if e.AsSelect().IsTestOnly() {
 			return "", false
 		}
-		operand, name = e.AsSelect().Operand(), e.AsSelect().FieldName()
+		operand = e.AsSelect().Operand()
+		name = e.AsSelect().FieldName()
 	case ast.CallKind:
 		call := e.AsCall()
 		if call.FunctionName() != operators.Index {

@@ -121,7 +121,8 @@ func (t typeChecker) classOf(e ast.Expr) (name, class string) {
 			return name, t.classOfVariable(t.variable)
 		}
 	case ast.SelectKind:
-		operand, member := e.AsSelect().Operand().AsIdent(), e.AsSelect().FieldName()
+		operand := e.AsSelect().Operand().AsIdent()
+		member := e.AsSelect().FieldName()
 		switch i := t.schema.SettingIndex(member); {
 		case e.AsSelect().IsTestOnly():
 		case operand == "vars":

@@ -44,7 +44,8 @@ func (r *Recent) Restore(data []byte) {
 			if err != nil || v.IsNone() || x.At <= last {
 				break
 			}
-			s.samples, last = append(s.samples, sample{model.Time(x.At), v}), x.At
+			s.samples = append(s.samples, sample{model.Time(x.At), v})
+			last = x.At
 		}
 		if len(list) > 0 && len(s.samples) == len(list) {
 			s.since = s.samples[0].at

@@ -18,7 +18,8 @@ func (c *Condition) MayHold(severity model.Severity) bool {
 
 // onSeverity evaluates a comparison of severity with a constant for every severity.
 func (q *fastCompiler) onSeverity(call ast.CallExpr) (all severities, ok bool) {
-	arguments, holds := call.Args(), comparisons[call.FunctionName()]
+	arguments := call.Args()
+	holds := comparisons[call.FunctionName()]
 	if holds == nil || len(arguments) != 2 {
 		return all, false
 	}
@@ -52,7 +53,8 @@ func (q *fastCompiler) severities(e ast.Expr) (all severities) {
 	if name != operators.LogicalAnd && name != operators.LogicalOr {
 		return all
 	}
-	a, b := q.severities(call.Args()[0]), q.severities(call.Args()[1])
+	a := q.severities(call.Args()[0])
+	b := q.severities(call.Args()[1])
 	for severity := range all {
 		bothFalse := a[severity] == no && b[severity] == no
 		eitherFalse := a[severity] == no || b[severity] == no

@@ -90,8 +90,10 @@ func (w *Window) setTest(operator, operand any) error {
 	w.Operator, _ = operator.(string)
 	allowed := []string{"==", "!=", "contains", "matches"}
 	text, isText := operand.(string)
-	if w.Operand = text; !isText {
-		w.Operand, allowed = floatOf(operand), []string{"==", "!=", "<", "<=", ">", ">="}
+	w.Operand = text
+	if !isText {
+		w.Operand = floatOf(operand)
+		allowed = []string{"==", "!=", "<", "<=", ">", ">="}
 	}
 	if !isText && math.IsNaN(floatOf(operand)) || !slices.Contains(allowed, w.Operator) {
 		return fmt.Errorf("it compares with a constant, by one of %q", allowed)
@@ -116,7 +118,8 @@ func (c *OnValue) findWindows(in *ast.AST) {
 		if w.Operator == "matches" {
 			w.pattern = regexp.MustCompile(w.Operand.(string)) // setTest has parsed it
 		}
-		if c.Windows = append(c.Windows, w); w.Var != "" && !slices.Contains(c.Vars, w.Var) {
+		c.Windows = append(c.Windows, w)
+		if w.Var != "" && !slices.Contains(c.Vars, w.Var) {
 			c.Vars = append(c.Vars, w.Var)
 		}
 	}
@@ -156,7 +159,9 @@ func (r *Recent) Record(windows []Window, at model.Time, in *Input) {
 	if r.series == nil || at < r.latest { // the clock was set back
 		r.series = map[string]*series{}
 	}
-	r.windows, r.latest, in.Recent = windows, at, r
+	r.windows = windows
+	r.latest = at
+	in.Recent = r
 	for _, w := range windows {
 		v := in.Value
 		if w.Var != "" {
@@ -240,7 +245,9 @@ func (w *Window) aggregate(samples []sample) ref.Val {
 		if w.Function == "clock_offset" {
 			n -= time.Duration(x.at).Seconds()
 		}
-		sum, low, high = sum+n, min(low, n), max(high, n)
+		sum = sum + n
+		low = min(low, n)
+		high = max(high, n)
 	}
 	switch {
 	case math.IsNaN(sum):

@@ -32,7 +32,8 @@ func resolveParents(wanted []Spec) (parents map[model.ContextID]model.ContextID,
 		byPath[wanted[i].Path] = &wanted[i]
 	}
 	up := make(map[*Spec]*Spec)
-	parents, errs = map[model.ContextID]model.ContextID{}, map[model.ContextID]error{}
+	parents = map[model.ContextID]model.ContextID{}
+	errs = map[model.ContextID]error{}
 	for i := range wanted {
 		spec := &wanted[i]
 		path, named, err := parentOf(spec.Settings)

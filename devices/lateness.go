@@ -58,7 +58,8 @@ func (l *lateness) read() Lateness {
 	r := Lateness{Polls: l.polls.Load(), Max: time.Duration(l.max.Load()), Share: math.Float64frombits(l.share.Load())}
 	var sum int64
 	for i := range l.counts {
-		if sum += l.counts[i].Load(); sum > 0 && sum*100 >= r.Polls*99 {
+		sum += l.counts[i].Load()
+		if sum > 0 && sum*100 >= r.Polls*99 {
 			r.P99 = min(bound(i), r.Max)
 			break
 		}

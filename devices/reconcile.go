@@ -27,7 +27,8 @@ func (m *Manager) Reconcile(wanted []Spec) error {
 		k, known := m.kinds[spec.Kind]
 		err := unknownKind(spec.Kind)
 		if seen[spec.ID] {
-			known, err = false, model.Errorf(model.KindInvalid, "device %s is wanted twice", spec.ID)
+			known = false
+			err = model.Errorf(model.KindInvalid, "device %s is wanted twice", spec.ID)
 		}
 		if !known {
 			errs = append(errs, &model.Error{Kind: model.KindOf(err), Op: "device", Path: spec.Path, Err: err})

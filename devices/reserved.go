@@ -28,7 +28,8 @@ func (k kind) yieldToPoints(shape *model.Schema, settings Settings) (*model.Sche
 	}
 	reserved, out := reserver.Reserved(), shape
 	for _, point := range shape.Variables[own:] {
-		setting, variable := out.SettingIndex(point.Name), out.VariableIndex(point.Name)
+		setting := out.SettingIndex(point.Name)
+		variable := out.VariableIndex(point.Name)
 		if setting < 0 && variable >= own || slices.Contains(reserved, point.Name) {
 			continue
 		}

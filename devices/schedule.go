@@ -97,7 +97,8 @@ func (l *instance) timingNow() timing {
 // left by the time a slot is free.
 func (l *instance) poll(ctx context.Context, regular bool, scheduled dueTime) {
 	l.mu.Lock()
-	suspect, requested := !l.report.poll.none(), l.pollRequest != nil
+	suspect := !l.report.poll.none()
+	requested := l.pollRequest != nil
 	l.mu.Unlock()
 	if !regular && !requested {
 		return

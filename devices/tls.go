@@ -44,7 +44,8 @@ func ClientTLS(s Settings, host string) (*tls.Config, error) {
 		return nil, err
 	}
 	config := v.Config(host, func(Certificate) {})
-	certificate, key := s[SettingClientCertificate].Text(), s[SettingClientKey].Text()
+	certificate := s[SettingClientCertificate].Text()
+	key := s[SettingClientKey].Text()
 	switch {
 	case certificate == "": // a key alone is unused, so that the two can be set one after the other
 		return config, nil

@@ -29,7 +29,8 @@ func disk(dir string, free, size, inodes, totalInodes int64) []Finding {
 	state, remedy := OK, freeSpaceHint
 	switch {
 	case free < criticalSpace:
-		state, remedy = Failed, freeSpaceHint+"; when the disk is full, all writes are refused"
+		state = Failed
+		remedy = freeSpaceHint + "; when the disk is full, all writes are refused"
 	case free < lowSpace && free < size/5, free < size/20:
 		state = Warning
 	}

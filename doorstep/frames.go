@@ -227,7 +227,8 @@ func (c *Framed) write(p []byte) (int, error) {
 
 // count returns the cost of the frames that begin in p.
 func (c *Framed) count(p []byte) (cost float64) {
-	if p = c.stripPreface(p); c.notHTTP2 {
+	p = c.stripPreface(p)
+	if c.notHTTP2 {
 		return costOfText(p)
 	}
 	for len(p) > 0 {

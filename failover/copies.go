@@ -46,7 +46,8 @@ func (g *Group) copyFiles(ctx context.Context) {
 		began := time.Now()
 		err := c.round(ctx, leader)
 		if err == nil {
-			pause, failing = copyPauseFactor*time.Since(began), false
+			pause = copyPauseFactor * time.Since(began)
+			failing = false
 		} else if store.IsFull(err) && !failing {
 			g.log.Warn("the leader's mirrors cannot be copied", "error", err)
 			failing = true

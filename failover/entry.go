@@ -75,7 +75,8 @@ func parseEntry(raw []byte) (*entry, error) {
 		if size <= 0 || n > uint64(len(raw)-size) {
 			return nil, errBadEntry
 		}
-		e.items, raw = append(e.items, raw[size:size+int(n)]), raw[size+int(n):]
+		e.items = append(e.items, raw[size:size+int(n)])
+		raw = raw[size+int(n):]
 	}
 	return e, nil
 }

@@ -150,7 +150,8 @@ func Recover(ctx context.Context, cfg store.Config, apply bool) (plan Recovery, 
 	if err := store.MarkRestored(ctx, filepath.Join(r.dir, databaseFile), restore); err != nil {
 		return plan, err
 	}
-	if err, r.raftLog = r.raftLog.file.Close(), nil; err != nil {
+	err, r.raftLog = r.raftLog.file.Close(), nil
+	if err != nil {
 		return plan, err
 	}
 	return plan, removeFolder(r.dir)

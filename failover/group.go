@@ -231,7 +231,8 @@ func (g *Group) startRaft(memberCtx context.Context) (err error) {
 	options.ElectionTimeout = timeout
 	options.LeaderLeaseTimeout = timeout
 	options.MaxAppendEntries, options.BatchApplyCh = 16, true
-	options.NoSnapshotRestoreOnStart, options.ShutdownOnRemove = true, false
+	options.NoSnapshotRestoreOnStart = true
+	options.ShutdownOnRemove = false
 	options.SnapshotThreshold, options.SnapshotInterval = math.MaxUint64, time.Hour // see compact
 	recent, err := raft.NewLogCache(32, g.raftLog)
 	if err != nil {
@@ -295,7 +296,8 @@ func (g *Group) observe(ctx context.Context) {
 			known = roster
 		}
 		if now := g.leaderID(); now != leader {
-			if leader = now; now == "" {
+			leader = now
+			if now == "" {
 				g.log.Warn("the cluster has no leader that this member can reach")
 			} else {
 				g.log.Info("the cluster has a leader", "leader", now, "term", g.raft.CurrentTerm())

@@ -252,7 +252,8 @@ func (g *Group) shared(file int, p *progress) uint64 {
 	if p.epoch() == g.store.Epoch() {
 		return p.Number // the member may have applied an entry just before the leader
 	}
-	epochs, last := g.store.RevisionChain(), g.store.Revision().Number
+	epochs := g.store.RevisionChain()
+	last := g.store.Revision().Number
 	if file != fileNode {
 		epochs, last = g.logs[file].Numbering()
 	}

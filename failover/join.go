@@ -64,7 +64,8 @@ func (t *Term) expiryClock() time.Time { return t.Store.Reached(t.now()) }
 func (t *Term) Invite(standby bool) (text string, expires time.Time, err error) {
 	issued := token{Secret: make([]byte, pki.SecretBytes)}
 	_, _ = rand.Read(issued.Secret) // it never fails
-	hash, now := sha256.Sum256(issued.Secret), t.expiryClock()
+	hash := sha256.Sum256(issued.Secret)
+	now := t.expiryClock()
 	expires = now.Add(InvitationLifetime)
 	err = t.changeRoster(func(r *Roster) error {
 		r.Invitations = slices.DeleteFunc(r.Invitations, func(i invitation) bool { return now.After(i.Expires) })

@@ -143,7 +143,8 @@ func checkRemovable(r *Roster, status []MemberStatus, m *Member) error {
 			votes, leads = s.Voter, s.Role == RoleLeader
 		case now == nil || now.Leaving:
 		case s.Voter:
-			rest, voters = append(rest, s), voters+1
+			rest = append(rest, s)
+			voters = voters + 1
 		case s.Works() && !now.Joining && !now.Standby:
 			successor = true
 		}

@@ -150,7 +150,8 @@ func (n *network) callAt(ctx context.Context, to *Member, q *request) (*memberCo
 		return nil
 	}
 
-	conn, answer := n.track(tls.Client(raw, config), to.Key), &reply{}
+	conn := n.track(tls.Client(raw, config), to.Key)
+	answer := &reply{}
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
 	if err = send(conn, q); err == nil {
 		err = receive(conn, answer)

@@ -58,7 +58,8 @@ func (g *Group) report() report {
 	}
 	for id, votes := range g.servers() {
 		if votes {
-			r.Voters, r.Voter = append(r.Voters, id), r.Voter || id == g.id
+			r.Voters = append(r.Voters, id)
+			r.Voter = r.Voter || id == g.id
 		}
 	}
 	if d := g.diverged.Load(); d != nil {

@@ -289,7 +289,8 @@ func (r *replica) installFiles(incoming string) error {
 		names = append(names, logFolder(kind))
 	}
 	for _, name := range names {
-		from, to := filepath.Join(incoming, name), filepath.Join(r.dir, name)
+		from := filepath.Join(incoming, name)
+		to := filepath.Join(r.dir, name)
 		if _, err := os.Stat(from); errors.Is(err, fs.ErrNotExist) {
 			continue // moved before a crash
 		}

@@ -48,13 +48,17 @@ func (e *encoder) join(run *tree.Run, reader *tree.Reader, through uint64) {
 		return
 	}
 	to := &e.joined // copy: the run's memory is valid only until the next read
-	to.Slots, to.Bits = append(to.Slots[:0], run.Slots...), append(to.Bits[:0], run.Bits...)
-	to.Source, to.Owner = append(to.Source[:0], run.Source...), append(to.Owner[:0], run.Owner...)
+	to.Slots = append(to.Slots[:0], run.Slots...)
+	to.Bits = append(to.Bits[:0], run.Bits...)
+	to.Source = append(to.Source[:0], run.Source...)
+	to.Owner = append(to.Owner[:0], run.Owner...)
 	to.Quality = append(to.Quality[:0], run.Quality...)
 	if next, ok := reader.Next(); ok && !next.Lapped && next.Boxed == nil {
 		n := min(len(next.Slots), int(through-run.Next))
-		to.Slots, to.Bits = append(to.Slots, next.Slots[:n]...), append(to.Bits, next.Bits[:n]...)
-		to.Source, to.Owner = append(to.Source, next.Source[:n]...), append(to.Owner, next.Owner[:n]...)
+		to.Slots = append(to.Slots, next.Slots[:n]...)
+		to.Bits = append(to.Bits, next.Bits[:n]...)
+		to.Source = append(to.Source, next.Source[:n]...)
+		to.Owner = append(to.Owner, next.Owner[:n]...)
 		to.Quality = append(to.Quality, next.Quality[:n]...)
 		run.Next += uint64(n)
 	} else if ok {

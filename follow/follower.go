@@ -352,7 +352,9 @@ func (f *Follower) Overlays() (stale []Stale, changes, samples uint64, changed b
 		return nil, 0, 0, false
 	}
 	f.overlays, f.overlaysDirty = generation, false
-	f.stops, f.omitted, f.overlayPaths = f.stops[:0], nil, nil
+	f.stops = f.stops[:0]
+	f.omitted = nil
+	f.overlayPaths = nil
 	for _, o := range all {
 		at := o.Path
 		if at.Contains(f.view.Root) {

@@ -55,7 +55,8 @@ func (f *Follower) SetInterest(rules []InterestRule, now model.Time) {
 		return
 	}
 	for _, p := range next.paces {
-		if p.sentAt = now; !f.reading {
+		p.sentAt = now
+		if !f.reading {
 			p.sentAt -= model.Time(p.Interval) // nothing was sent yet, so the first samples need not wait
 		}
 		if previous != nil {
@@ -67,7 +68,9 @@ func (f *Follower) SetInterest(rules []InterestRule, now model.Time) {
 	next.unrecorded = previous == nil && f.reading
 	if previous != nil {
 		next.unrecorded = previous.unrecorded
-		next.pages, next.due, next.count = previous.pages, previous.due, previous.count
+		next.pages = previous.pages
+		next.due = previous.due
+		next.count = previous.count
 		next.members = make([]memberPace, len(previous.members))
 		for i := range previous.members {
 			next.members[i].definedAt = previous.members[i].definedAt
@@ -249,7 +252,9 @@ func (f *Follower) takeDue() bool {
 	h.due = h.due[len(part):]
 	if run := f.latestOf(part); len(run.Slots) > 0 {
 		head := run.Next
-		run.Lapped, run.First, run.Next = true, f.position, f.position
+		run.Lapped = true
+		run.First = f.position
+		run.Next = f.position
 		f.encode(&run, f.cuts(&run))
 		if !f.view.tree.Holds(head) {
 			f.ready = nil

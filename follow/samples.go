@@ -64,7 +64,8 @@ func (f *Follower) Samples() (Batch, bool) {
 	if f.ready = f.ready[1:]; len(f.ready) == 0 {
 		f.ready = f.readyStorage[:0]
 	}
-	f.position, f.sentLarge = b.Through, f.sentLarge || b.Samples >= gatherFrom
+	f.position = b.Through
+	f.sentLarge = f.sentLarge || b.Samples >= gatherFrom
 	return b, true
 }
 
@@ -143,7 +144,9 @@ func (f *Follower) takeFresh() {
 	if len(run.Slots) == 0 {
 		return
 	}
-	run.Lapped, run.First, run.Next = true, f.position, f.position
+	run.Lapped = true
+	run.First = f.position
+	run.Next = f.position
 	f.encode(&run, f.cuts(&run))
 	if !f.view.tree.Holds(head) {
 		f.ready = nil

@@ -152,7 +152,8 @@ func (h *throttle) admits(pace *rateGroup, slot tree.Slot, kind model.Type, bits
 // wait adds a slot to its rate's waiting list.
 func (h *throttle) wait(pace *rateGroup, slot tree.Slot) {
 	p, s := h.locate(slot)
-	if p.state[s] |= isPending; p.state[s]&isListed == 0 {
+	p.state[s] |= isPending
+	if p.state[s]&isListed == 0 {
 		p.state[s] |= isListed
 		pace.waiting = append(pace.waiting, slot)
 	}

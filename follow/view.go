@@ -149,7 +149,8 @@ func (v *View) advance() {
 		}
 		horizon = d.Horizon
 		v.applyDelta(&d)
-		if v.seen = d.Through; d.Through >= d.Head {
+		v.seen = d.Through
+		if d.Through >= d.Head {
 			break
 		}
 	}

@@ -56,14 +56,17 @@ func ParseSheet(text string, wanted []string) (*Sheet, error) {
 		sample, _, _ := splitRecords(text, separators[i], sampledCells) // an error is reported below
 		at, score := findHeader(sample, wanted)
 		if i == 0 || score > best {
-			s.Separator, best, header = separators[i], score, at
+			s.Separator = separators[i]
+			best = score
+			header = at
 		}
 	}
 	records, truncated, err := splitRecords(text, s.Separator, maxSheetCells)
 	if err != nil || len(records) == 0 {
 		return s, err
 	}
-	s.Header, s.Truncated = records[header][:filledWidth(records[header])], truncated
+	s.Header = records[header][:filledWidth(records[header])]
+	s.Truncated = truncated
 	s.Rows = slices.DeleteFunc(records[header+1:], func(row []Cell) bool {
 		return len(s.Header) > 1 && slices.EqualFunc(row[:filledWidth(row)], s.Header, func(a, b Cell) bool { return a.Text == b.Text })
 	})

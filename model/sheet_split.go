@@ -37,7 +37,8 @@ func splitRecords(text string, separator byte, limit int) (records [][]Cell, tru
 		}
 		s.lineEnd()
 		if filledWidth(row) > 0 {
-			records, limit = append(records, append([]Cell(nil), row...)), limit-len(row)
+			records = append(records, append([]Cell(nil), row...))
+			limit = limit - len(row)
 		}
 	}
 	return records, false, nil

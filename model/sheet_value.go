@@ -115,7 +115,8 @@ func (s *Sheet) parseNumber(t Type, column int, text string) (Value, error) {
 		separator := digits[len(digits)-4]
 		likelyFraction := t == TypeFloat64 && separator == localeMark
 		likelyThousands := t == TypeInt64 && separator != localeMark && s.Separator != '\t'
-		if mark = s.columnMark(column); exponent != "" {
+		mark = s.columnMark(column)
+		if exponent != "" {
 			mark = separator
 		} else if mark == 0 && (likelyFraction || likelyThousands) {
 			mark = localeMark

@@ -32,7 +32,8 @@ func ParseDuration(text string) (time.Duration, error) {
 		number, after, found := strings.Cut(rest, unit.name)
 		n, err := strconv.ParseFloat(number, 64)
 		if found && err == nil && strings.Trim(number, "0123456789.") == "" {
-			hours, rest = hours+strconv.FormatFloat(n*unit.hours, 'f', -1, 64)+"h", after
+			hours = hours + strconv.FormatFloat(n*unit.hours, 'f', -1, 64) + "h"
+			rest = after
 		}
 	}
 	d, err := time.ParseDuration(hours + rest)

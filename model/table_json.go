@@ -105,7 +105,8 @@ func (t *Table) decodeRows(raw []byte) error {
 			return err
 		}
 		t.Rows = append(t.Rows, cells)
-		if size += rowSize(cells); size > MaxValueBytes {
+		size += rowSize(cells)
+		if size > MaxValueBytes {
 			return invalidf("table takes more than %d bytes", MaxValueBytes)
 		}
 	}

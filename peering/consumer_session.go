@@ -79,7 +79,8 @@ func (f *feed) follow(ctx context.Context, sc *sharedConn) error {
 	if welcomed {
 		l.mu.Lock()
 		f.status.Heard = f.mount.Mirror.place.Heard // newer than the last tick; used to judge the peer's next epoch
-		f.status.AsOf, f.status.Stale = s.machine.asOf(l.hub.now()), true
+		f.status.AsOf = s.machine.asOf(l.hub.now())
+		f.status.Stale = true
 		l.status.Heard = max(l.status.Heard, f.status.Heard)
 		l.mu.Unlock()
 		f.mount.Mirror.markStale()

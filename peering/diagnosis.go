@@ -200,7 +200,9 @@ func (l *link) retryNow(ctx context.Context) bool {
 // so its last report is returned.
 func (l *link) inspect(ctx context.Context) (*Told, error) {
 	l.mu.Lock()
-	sc, report, version := l.shared, l.consumerReport, l.status.Version
+	sc := l.shared
+	report := l.consumerReport
+	version := l.status.Version
 	l.mu.Unlock()
 	if l.cfg.Role == pki.RoleProvider {
 		if report == nil {

@@ -148,7 +148,8 @@ func (s *dialSearch) attempt(ctx context.Context, e *endpoint, hurry bool) bool 
 
 	conn, err := s.connect(ctx, e)
 	if err != nil { // it has stopped accepting connections, as a node does when it shuts down
-		e.failed, e.untried = append(e.failed, failure{way: w, err: notConnected{err}}), nil
+		e.failed = append(e.failed, failure{way: w, err: notConnected{err}})
+		e.untried = nil
 		return false
 	}
 	began := time.Now()
@@ -167,7 +168,8 @@ func (s *dialSearch) attempt(ctx context.Context, e *endpoint, hurry bool) bool 
 	case timedOut && hurry: // it may only be slow
 		e.untried = slices.Insert(e.untried, 0, w)
 	case stalled && !e.small: // the large packets of a handshake may be getting lost
-		e.untried, e.small = slices.Insert(e.untried, 0, w), true
+		e.untried = slices.Insert(e.untried, 0, w)
+		e.small = true
 	case who.Node == s.config.Node && model.KindOf(err) != model.KindUnavailable: // the peer itself refused, so other ways cannot help
 		e.untried = nil
 	}

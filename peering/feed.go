@@ -275,7 +275,8 @@ func (s *consumerSession) copyStats(now model.Time, status *FeedStatus) {
 	status.Lag = s.machine.Lag()
 	status.Skew = s.machine.heartbeats.skew
 	status.Heard = m.place.Heard
-	status.Beat, status.Wanted = s.machine.heartbeats.interval, s.machine.wanted
+	status.Beat = s.machine.heartbeats.interval
+	status.Wanted = s.machine.wanted
 	status.Stale = m.stale.link != nil
 	status.Contexts = m.Count()
 	status.Loop = m.Loop()

@@ -170,7 +170,9 @@ func (l *link) freshness(wanted func(model.Path) bool) (hops []HopFreshness) {
 // the skews are known.
 func (h *Hub) FreshnessOf(path model.Path, route tree.Route) (hops []HopFreshness, asOf model.Time) {
 	known := h.Freshness(func(p model.Path) bool { return p.Contains(path) })
-	to, offset, allReported := h.cfg.Self, time.Duration(0), true
+	to := h.cfg.Self
+	offset := time.Duration(0)
+	allReported := true
 	for _, from := range route {
 		hop := HopFreshness{Path: path, From: from, To: to, State: StateUnknown}
 		for i := range known {

@@ -86,7 +86,8 @@ func (b *heartbeats) tick(now model.Time) *linkv1.Beat {
 	if now < b.due {
 		return nil
 	}
-	if b.due = now + model.Time(b.interval); b.piggyback {
+	b.due = now + model.Time(b.interval)
+	if b.piggyback {
 		b.due += model.Time(b.interval / 4) // by then the peer's heartbeat should have come
 	}
 	beat := &linkv1.Beat{Number: b.next, Echo: b.heard, Clock: int64(b.wallTime(now))}

@@ -76,7 +76,8 @@ func (t *keyTable) set(key uint32, slots tree.SlotRun) {
 
 // needsPage reports whether binding these keys would allocate a page.
 func (t *keyTable) needsPage(key uint32, slots tree.SlotRun) bool {
-	first, last := int(key>>keyPageBits), int((key+max(1, slots.Count)-1)>>keyPageBits)
+	first := int(key >> keyPageBits)
+	last := int((key + max(1, slots.Count) - 1) >> keyPageBits)
 	for at := first; at <= last; at++ {
 		if at >= len(t.pages) || t.pages[at] == nil {
 			return true

@@ -299,7 +299,8 @@ func (l *link) connect(ctx context.Context) (*peerConn, error) {
 // showStall sets the link's detail to the current problem while dialling continues, which can take
 // most of a minute. It does not overwrite the fuller explanation from an earlier attempt.
 func (l *link) showStall(err error) {
-	next, inHandshake := "; still waiting", model.KindOf(err) == model.KindTimeout
+	next := "; still waiting"
+	inHandshake := model.KindOf(err) == model.KindTimeout
 	if inHandshake {
 		next = "; other ways are being tried"
 	}

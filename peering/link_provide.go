@@ -100,7 +100,8 @@ func (l *link) addSession(hello *linkv1.Hello, conn *peerConn, cancel context.Ca
 		bulk: make(chan *linkv1.ProviderFrame), bulkEnded: make(chan struct{}, 1), backupReady: make(chan struct{}, 1), nudge: make(chan struct{}, 1),
 		status: FeedStatus{Export: export.Name, State: StateStarting, Since: l.hub.clock()},
 	}
-	l.sessions, l.endReason = append(l.sessions, s), nil
+	l.sessions = append(l.sessions, s)
+	l.endReason = nil
 	defer l.wake()
 	l.current, l.status.Version = conn, min(protocolVersion, hello.GetVersion())
 	l.status.Address = conn.peer.Address
@@ -202,7 +203,8 @@ func (l *link) tickSessions(now model.Time) (due model.Time) {
 	defer l.mu.Unlock()
 	var silent []*providerSession
 	var newest model.Time // send time of the newest echoed heartbeat
-	if due = never; len(l.sessions) == 0 && l.current != nil {
+	due = never
+	if len(l.sessions) == 0 && l.current != nil {
 		due = now // poll until a session starts or the connection closes
 	}
 	for _, s := range l.sessions {

@@ -186,7 +186,9 @@ func (l *link) aggregate(feeds []FeedStatus) {
 	for i := range feeds {
 		f := &feeds[i]
 		if f.Heard > newest {
-			newest, s.Heard, s.Skew = f.Heard, f.Heard, f.Skew
+			newest = f.Heard
+			s.Heard = f.Heard
+			s.Skew = f.Skew
 		}
 		s.Lag = max(s.Lag, f.Lag)
 		s.Beat = max(s.Beat, f.Beat)

@@ -57,7 +57,8 @@ func (m *Marks) resume(number uint64) (position uint64, known bool) {
 
 // forget drops all marks. Future numbers are greater than theirs, and than floor.
 func (m *Marks) forget(floor uint64) {
-	m.sent, m.stale = []mark{{0, max(floor, m.sent[len(m.sent)-1].number) + markAhead}}, nil
+	m.sent = []mark{{0, max(floor, m.sent[len(m.sent)-1].number) + markAhead}}
+	m.stale = nil
 }
 
 // restart is called when samples are resent from the start. All positions then get new numbers,
@@ -137,7 +138,8 @@ func (m *Marks) numberLimits(stale []follow.Stale, through, at, reached uint64) 
 	numbers = make([]uint64, len(stale))
 	next := make(map[staleAt]uint64, len(stale))
 	for _, i := range byPosition(stale, at) {
-		position, key := stale[i].Before, staleAt{stale[i].Path, stale[i].Before}
+		position := stale[i].Before
+		key := staleAt{stale[i].Path, stale[i].Before}
 		number, known := m.stale[key]
 		switch {
 		case position == 0:

@@ -29,7 +29,8 @@ func (m *Mirror) addSchema(body *linkv1.SchemaBody) error {
 	if m.learned == nil {
 		m.learned = make(map[model.SchemaHash]bool)
 	}
-	if m.learned[s.Hash] = true; len(m.learned) > maxSchemas {
+	m.learned[s.Hash] = true
+	if len(m.learned) > maxSchemas {
 		return model.Errorf(model.KindExhausted, "the provider sent more than %d schemas", maxSchemas)
 	}
 	if _, known := m.schemas[s.Hash]; known {

@@ -86,7 +86,9 @@ func (m *Mirror) unbind(c *mirrored) {
 // unbindAll forgets all keys.
 func (m *Mirror) unbindAll() {
 	m.each(func(_ model.ContextID, c *mirrored) { c.key, c.defined = 0, 0 })
-	m.keys, m.waiting, m.place.Bindings = keyTable{}, nil, 0
+	m.keys = keyTable{}
+	m.waiting = nil
+	m.place.Bindings = 0
 }
 
 // publish publishes the batch in b.columns to the tree.

@@ -79,10 +79,14 @@ func (o *outageLog) logDown(log hclog.Logger, link string, s *Status, now model.
 			reason = connectionEnded
 		}
 		log.Warn("a link is down", "link", link, "state", string(s.State), "reason", reason)
-		o.up, o.dropped, o.cause = false, now, s.Detail
+		o.up = false
+		o.dropped = now
+		o.cause = s.Detail
 
 	case newCause && due && s.State != StateStale: // the reconnect error often differs from the cause of the drop
 		log.Warn("a link cannot connect", "link", link, "reason", s.Detail)
-		o.cause, o.causeAt, o.causes = s.Detail, now, o.causes+1
+		o.cause = s.Detail
+		o.causeAt = now
+		o.causes = o.causes + 1
 	}
 }

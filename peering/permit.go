@@ -185,7 +185,8 @@ func (m *Mirror) refusePermit(path model.Path, route tree.Route) bool {
 			return m.refuseNode(owner, fmt.Sprintf("the limit of %d nodes has been reached", len(m.enrol.nodes)))
 		}
 	}
-	m.enrol.nodes, m.enrol.added = append(m.enrol.nodes, fresh...), append(m.enrol.added, fresh...)
+	m.enrol.nodes = append(m.enrol.nodes, fresh...)
+	m.enrol.added = append(m.enrol.added, fresh...)
 	return false
 }
 

@@ -258,7 +258,8 @@ func (p *Provider) Tick(now model.Time) {
 	}
 	beat.Mark = p.backlog.heartbeat(now)
 	p.announcedHead = p.cfg.Tree.Head()
-	changes, samples := p.cfg.View.Head(), p.cfg.Marks.numberHead(p.announcedHead)
+	changes := p.cfg.View.Head()
+	samples := p.cfg.Marks.numberHead(p.announcedHead)
 	p.announcedMark = samples
 	beat.Lanes = []*linkv1.Lane{
 		{Kind: linkv1.LaneKind_LANE_KIND_CHANGES, Head: changes},

@@ -51,6 +51,8 @@ func (p *Provider) BulkEnded() {
 // GiveUpBulk moves the listing to the urgent stream; the caller sends the waiting frame first. The
 // bulk stream must not have accepted any frame.
 func (p *Provider) GiveUpBulk() {
-	p.bulk, p.bulkWaiting, p.bulkThrough = false, false, 0
+	p.bulk = false
+	p.bulkWaiting = false
+	p.bulkThrough = 0
 	p.schemas[0] = make(map[model.SchemaHash]bool)
 }

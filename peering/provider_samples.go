@@ -67,7 +67,8 @@ func (p *Provider) nextSamples(now model.Time) (Out, bool) {
 	if err != nil {
 		return p.markFrame(0, err)
 	}
-	p.through, p.highestMark = max(p.through, batch.Through), max(p.highestMark, number)
+	p.through = max(p.through, batch.Through)
+	p.highestMark = max(p.highestMark, number)
 	p.backlog.add(batch.Work())
 
 	var out Out

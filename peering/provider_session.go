@@ -329,7 +329,8 @@ func (s *providerSession) publishState(machine *Provider) {
 	s.recordRates(machine)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.echoed, s.interval = machine.heartbeats.echoed, machine.heartbeats.interval
+	s.echoed = machine.heartbeats.echoed
+	s.interval = machine.heartbeats.interval
 	s.everEchoed = s.echoed != 0
 	s.downAt = machine.heartbeats.downAt()
 	s.roundTrip, s.skew = machine.heartbeats.lag, machine.heartbeats.skew
@@ -342,7 +343,8 @@ func (s *providerSession) publishState(machine *Provider) {
 	}
 	_, s.stalled = machine.heartbeats.stalled(s.link.hub.now())
 	before := s.idleUntil
-	if s.idleUntil = machine.Rests(); s.stalled {
+	s.idleUntil = machine.Rests()
+	if s.stalled {
 		s.idleUntil = 0
 	}
 	if s.healthy && s.idleUntil < before {

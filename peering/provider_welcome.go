@@ -70,7 +70,8 @@ func (p *Provider) welcome(hello *linkv1.Hello, now model.Time) error {
 		Bindings: uint32(p.bindings), BeatMilliseconds: uint32(p.heartbeats.interval / time.Millisecond),
 	}}})
 	if resume == linkv1.Resume_RESUME_COMPARE {
-		p.known, p.nextMissingCheck = make(map[model.Path]follow.Known), maxBufferedKnown
+		p.known = make(map[model.Path]follow.Known)
+		p.nextMissingCheck = maxBufferedKnown
 		return nil
 	}
 	p.begin(now)

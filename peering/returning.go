@@ -35,7 +35,8 @@ func (l *link) noteUp(now model.Time) {
 	if l.firstUp != 0 {
 		return
 	}
-	if l.firstUp = now; l.workedBefore() {
+	l.firstUp = now
+	if l.workedBefore() {
 		l.hub.reconnects.latest.Store(int64(now))
 	}
 }

@@ -139,7 +139,8 @@ func (s *staleness) receive(wire *linkv1.Overlays) error {
 	if len(wire.GetStale()) > maxStale {
 		return model.Errorf(model.KindExhausted, "the provider reports more than %d stale paths", maxStale)
 	}
-	set, reached := &reportedSet{at: heads{wire.GetChanges(), wire.GetSamples()}}, s.reached()
+	set := &reportedSet{at: heads{wire.GetChanges(), wire.GetSamples()}}
+	reached := s.reached()
 	for _, w := range wire.GetStale() {
 		below, err := model.ParsePath(w.GetPath())
 		if err != nil {
@@ -218,7 +219,9 @@ func (s *staleness) unreached() bool {
 func (s *staleness) settle() {
 	changed := false
 	if s.next != nil && s.hasApplied(s.next.at) {
-		s.reported, s.next, changed = s.next.markers, nil, true
+		s.reported = s.next.markers
+		s.next = nil
+		changed = true
 	}
 	for _, t := range s.limited() {
 		if !t.reached && s.samples >= t.before {

@@ -22,7 +22,8 @@ const maxAPISpan = 825 * 24 * time.Hour
 // this node's time. Its key is used only once, so a client gains nothing by requesting a future date.
 func (l *Leaf) For(peer time.Time) *tls.Certificate {
 	_ = l.renewIfDue() // the clock may just have been set; Run logs failures
-	now, issuer := l.config.Clock(), l.authority.rootState()
+	now := l.config.Clock()
+	issuer := l.authority.rootState()
 	agree := now.Sub(peer).Abs() < l.config.Lifetime/4 && !now.Before(issuer.root.NotBefore)
 	if agree || peer.After(issuer.root.NotAfter) {
 		return l.Current()

@@ -129,7 +129,8 @@ func (a *Authority) APILeaf(hosts []string, config LeafConfig) (*Leaf, error) {
 	case model.KindOf(err) == model.KindCorrupt:
 		config.Logger.Warn("the API's certificate is being reissued", "reason", err)
 	}
-	if l.current = stored; stored != nil && !l.isDue(stored.Leaf, config.Clock()) {
+	l.current = stored
+	if stored != nil && !l.isDue(stored.Leaf, config.Clock()) {
 		return l, nil
 	}
 	return l, l.Renew()

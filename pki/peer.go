@@ -121,7 +121,8 @@ func (c *Config) identify(state tls.ConnectionState) (peer Peer, known bool, err
 	peer.Node = claimed.Node
 	peer.Class = claimed.Class
 	peer.Member = claimed.Member
-	peer.Serial, peer.NotAfter = leaf.SerialNumber.Text(16), leaf.NotAfter
+	peer.Serial = leaf.SerialNumber.Text(16)
+	peer.NotAfter = leaf.NotAfter
 	wanted := classOf(peer.Protocol)
 	if claimed.Node.IsZero() { // class api or a foreign certificate: there is no node ID to look up roots for
 		return peer, false, Refuse(WrongClass, fmt.Sprintf("the other end showed a certificate of the class %s (%s), and %s needs %s",

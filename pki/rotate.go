@@ -142,7 +142,8 @@ func (a *Authority) writeCAOf(state rootState) error {
 	if len(roots) > 1 && !a.signedAPI(roots[1]) {
 		roots = roots[:1]
 	}
-	path, want := filepath.Join(a.dir, CAFile), encodeCertificates(roots...)
+	path := filepath.Join(a.dir, CAFile)
+	want := encodeCertificates(roots...)
 	if have, err := os.ReadFile(path); err == nil && bytes.Equal(have, want) {
 		return nil
 	}

@@ -79,7 +79,8 @@ func (e *Expression) input(get Getter) (*condition.Input, model.Quality) {
 	worst := model.QualityGood
 	for i, name := range e.parsed.Vars {
 		v, q := get(e.indexes[i])
-		if worst = worst.Worse(q); q.Reason == model.ReasonUnsupported {
+		worst = worst.Worse(q)
+		if q.Reason == model.ReasonUnsupported {
 			in.Vars[name] = model.Value{}
 		} else if q.Level != model.Bad {
 			in.Vars[name] = v

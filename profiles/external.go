@@ -61,7 +61,8 @@ func (r *Registry) keepSource(name string, source []byte) {
 	if r.sources == nil {
 		r.sources = map[string][]byte{}
 	}
-	if r.sources[name] = source; source == nil {
+	r.sources[name] = source
+	if source == nil {
 		delete(r.sources, name)
 	}
 }

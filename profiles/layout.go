@@ -156,7 +156,8 @@ func (p *parser) nameList(n *yaml.Node, what, itemKind string, known []string) (
 func (p *parser) columnsOf(n *yaml.Node, table string) (columns []string, found bool) {
 	var tables []string
 	for _, t := range p.profile.Tables {
-		if tables = append(tables, t.Name); t.Name == table {
+		tables = append(tables, t.Name)
+		if t.Name == table {
 			return namesOf(variables(t.Columns)), true
 		}
 	}

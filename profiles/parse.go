@@ -135,7 +135,8 @@ func (p *parser) validate() {
 	schemas := []*model.Schema{p.profile.Schema(&model.Schema{Kind: p.profile.Kind})}
 	for i := range p.profile.Tables {
 		t := &p.profile.Tables[i]
-		sets, schemas = append(sets, t.Columns), append(schemas, t.Schema(p.profile.Kind))
+		sets = append(sets, t.Columns)
+		schemas = append(schemas, t.Schema(p.profile.Kind))
 		if _, exists := t.Column(t.Label); t.Label != "" && !exists {
 			t.Source.Fault("label", "name one of its columns", "the label column %q does not exist", t.Label)
 		}
@@ -342,7 +343,8 @@ func (p *parser) table(e yamlfile.Entry) Table {
 		case "label":
 			table.Label, _ = p.Text(entry.Value, "label of "+what)
 		case "columns":
-			table.Columns, columns = p.points(entry.Value, "columns of "+what, MaxColumns), true
+			table.Columns = p.points(entry.Value, "columns of "+what, MaxColumns)
+			columns = true
 		default:
 			own = append(own, entry)
 		}

@@ -41,7 +41,8 @@ func ReadSteps(p *Point, list []Source) (steps Steps) {
 	}
 	for i := range list {
 		if k := (stepKeys{Output: `\0`}); list[i].Decode(&k) {
-			step, substitutes := k.step(&list[i]), list[i].Has("otherwise")
+			step := k.step(&list[i])
+			substitutes := list[i].Has("otherwise")
 			steps = append(steps, func(text string) (string, bool) {
 				if result, ok := step(text); ok {
 					return result, true
@@ -127,7 +128,8 @@ func (k *stepKeys) step(s *Source) func(string) (string, bool) {
 
 func fromBase(base int) func(string) (string, bool) {
 	return func(text string) (string, bool) {
-		if text = strings.TrimSpace(text); base == 16 {
+		text = strings.TrimSpace(text)
+		if base == 16 {
 			text = strings.TrimPrefix(strings.ReplaceAll(text, " ", ""), "0x")
 		}
 		n, err := strconv.ParseUint(text, base, 64)

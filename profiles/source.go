@@ -136,7 +136,8 @@ func (s *Source) mappings(e yamlfile.Entry, what string) (list []Source, ok bool
 	}
 	for _, n := range nodes {
 		entries, itemOK := s.reader.Mapping(n, what)
-		if ok = ok && itemOK; itemOK {
+		ok = ok && itemOK
+		if itemOK {
 			s.held.add(entries)
 			list = append(list, Source{reader: s.reader, at: yamlfile.MarkOf(n), what: what, list: entries, all: entries, held: s.held})
 		}

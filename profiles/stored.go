@@ -31,7 +31,8 @@ func (r *Registry) Store(name string, source []byte) (err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.keepSource(name, source)
-	if r.stored[name] = p; p == nil {
+	r.stored[name] = p
+	if p == nil {
 		delete(r.stored, name)
 	}
 	return err

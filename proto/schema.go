@@ -176,7 +176,8 @@ func DeriveSchema(s *model.Schema, keep func(sort model.EntrySort, entry string)
 		}
 		if sort, entry := entrySort(number, kind); entry {
 			if name, ok := entryName(field[n:], kind); !ok && sort != model.EntryUnknown || !keep(sort, name) {
-				dropped, variableDropped = true, variableDropped || sort == model.EntryVariable
+				dropped = true
+				variableDropped = variableDropped || sort == model.EntryVariable
 				continue
 			}
 		}

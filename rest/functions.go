@@ -72,7 +72,8 @@ func (h *Handler) call(ctx context.Context, in *callRequest) (*resultsAnswer, er
 	}
 	request := &apiv1.CallRequest{Path: path, Function: name, Id: in.id(), Until: in.Until, Async: in.async(), Confirm: in.Confirm}
 	if in.Body != nil {
-		request.Arguments, request.Texts = protoValues(in.Body.Arguments), in.Body.Texts
+		request.Arguments = protoValues(in.Body.Arguments)
+		request.Texts = in.Body.Texts
 	}
 	done, err := h.cfg.Core.Call(ctx, request)
 	if err != nil {

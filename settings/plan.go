@@ -123,7 +123,8 @@ type planner struct {
 // error that lists them with their positions. Call it only once per File.
 func (f *File) Plan(state *State, options Options) (*Plan, error) {
 	p := &planner{File: f, state: state, options: options, plan: &Plan{Scope: f.Scope, Secrets: map[string]bool{}, node: state.Node, file: f.Name}}
-	p.owner, p.removing = state.OwnerOf(f.Scope), map[model.Path]bool{}
+	p.owner = state.OwnerOf(f.Scope)
+	p.removing = map[model.Path]bool{}
 	for _, w := range f.desired {
 		p.context(w)
 	}
@@ -370,7 +371,8 @@ func (p *planner) secret(w *desiredContext, existing *Context, s *Setting, what 
 
 	if ref.unset {
 		if set {
-			e.Settings, e.Secrets = append(e.Settings, model.Argument{Name: s.Name}), append(e.Secrets, s.Name)
+			e.Settings = append(e.Settings, model.Argument{Name: s.Name})
+			e.Secrets = append(e.Secrets, s.Name)
 			e.changes = append(e.changes, difference{name: s.Name, after: "secret removed"})
 		}
 		return
@@ -392,7 +394,8 @@ func (p *planner) secret(w *desiredContext, existing *Context, s *Setting, what 
 		p.problems.add(p.here(what.value), remedies[s.Type], "the secret %s is not a valid %s", name, s.Type)
 		return
 	}
-	e.Settings, e.Secrets = append(e.Settings, model.Argument{Name: s.Name, Value: v}), append(e.Secrets, s.Name)
+	e.Settings = append(e.Settings, model.Argument{Name: s.Name, Value: v})
+	e.Secrets = append(e.Secrets, s.Name)
 	e.changes = append(e.changes, difference{name: s.Name, after: "secret set"})
 	p.plan.Secrets[name] = true
 }

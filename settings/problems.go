@@ -27,7 +27,8 @@ func (p *problems) add(at place, remedy, format string, args ...any) {
 	r := p.readers[at.file]
 	if r == nil {
 		r = &yamlfile.Reader{File: at.file}
-		p.files, p.readers[at.file] = append(p.files, at.file), r
+		p.files = append(p.files, at.file)
+		p.readers[at.file] = r
 	}
 	r.Add(at.Mark, remedy, format, args...)
 }

@@ -61,7 +61,8 @@ func (r *secretReader) names(n *yaml.Node, prefix string, depth int) {
 		return
 	}
 	for i := 0; i+1 < len(n.Content); i += 2 {
-		name, value := strings.Trim(prefix+n.Content[i].Value, "/"), n.Content[i+1]
+		name := strings.Trim(prefix+n.Content[i].Value, "/")
+		value := n.Content[i+1]
 		switch {
 		case value.Kind == yaml.ScalarNode && value.Tag != "!!null":
 			r.found[name] = value.Value

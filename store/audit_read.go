@@ -31,7 +31,8 @@ func (s *Store) Audit(ctx context.Context, q AuditQuery) (found []AuditRow, more
 	if q.Limit < 1 || q.Limit > MaxAuditRows {
 		return nil, false, model.Errorf(model.KindInvalid, "1 to %d rows can be read at once", MaxAuditRows)
 	}
-	where, arguments := "seq > ?1 AND (?2 = 0 OR seq < ?2)", []any{q.After, q.Before}
+	where := "seq > ?1 AND (?2 = 0 OR seq < ?2)"
+	arguments := []any{q.After, q.Before}
 	and := func(condition string, values ...any) {
 		where += " AND " + condition
 		arguments = append(arguments, values...)

@@ -87,7 +87,8 @@ func (c *clockWatch) assume(ran time.Time) {
 // the elapsed uptime. The caller holds mu.
 func (c *clockWatch) observe() {
 	now, uptime := c.now().Std(), c.uptime()
-	expected, starting := c.Seen.Add(uptime-c.seenAt), !c.observed
+	expected := c.Seen.Add(uptime - c.seenAt)
+	starting := !c.observed
 	jumped := !c.Seen.IsZero() && now.Sub(expected).Abs() > ClockStep
 	// The newest event may be from a clock that was ahead, so it does not prove that this one is behind.
 	unproven := c.assumed && now.Before(expected) && now.Year() >= firstYear

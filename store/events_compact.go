@@ -29,7 +29,8 @@ func (l *EventLog) Maintain(ctx context.Context) error {
 			l.freeDictionaries()
 			var compactErr error
 			if s := l.nextToCompact(); s != nil {
-				if compactErr = l.compact(ctx, s); s.damaged.Load() {
+				compactErr = l.compact(ctx, s)
+				if s.damaged.Load() {
 					compactErr = nil // already logged; the segment is skipped from now on
 				}
 			}
@@ -60,7 +61,8 @@ func (l *EventLog) Compact(ctx context.Context) error {
 			}
 			s.damaged.Store(false) // the disk may be able to read it now
 			err := l.compact(ctx, s)
-			if problems = errors.Join(problems, err); err != nil && !s.damaged.Load() {
+			problems = errors.Join(problems, err)
+			if err != nil && !s.damaged.Load() {
 				break
 			}
 		}

@@ -124,7 +124,8 @@ func copyTables(to *session, late lateness) error {
 	err := to.query(func(rows *sql.Rows) error {
 		var kind, name, create string
 		err := rows.Scan(&kind, &name, &create)
-		if statements = append(statements, create); kind == "table" {
+		statements = append(statements, create)
+		if kind == "table" {
 			quoted := `"` + strings.ReplaceAll(name, `"`, `""`) + `"`
 			statements = append(statements, "INSERT INTO main."+quoted+" SELECT * FROM old."+quoted)
 		}

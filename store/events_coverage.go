@@ -184,7 +184,8 @@ func (l *EventLog) has(of model.EventRange) (here numberSet) {
 	l.covering.RLock()
 	defer l.covering.RUnlock()
 	if c := l.covered[of.EventSource]; c != nil {
-		if here = c.from(of.Least); of.Choice != 0 {
+		here = c.from(of.Least)
+		if of.Choice != 0 {
 			here = here.with(c.anyChosen())
 		}
 		here = here.without(c.known[numbersDropped]).without(c.damaged)
@@ -200,7 +201,8 @@ func (l *EventLog) ownRanges() []model.EventRange {
 	if len(l.segments) == 0 {
 		return nil
 	}
-	gone, now := l.unreadableOwn().with(l.damaged), l.numbered.Load()
+	gone := l.unreadableOwn().with(l.damaged)
+	now := l.numbered.Load()
 	if horizon := l.segments[0].begin.number; horizon > 0 {
 		gone, _ = gone.add(1, horizon)
 	}

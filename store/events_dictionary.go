@@ -32,7 +32,8 @@ func (d *dictionary) word(id int64) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if d.words = words; id < 0 || id >= int64(len(words)) {
+		d.words = words
+		if id < 0 || id >= int64(len(words)) {
 			return "", model.Errorf(model.KindCorrupt, "segment %d of the event log has no word %d", d.ordinal, id)
 		}
 	}

@@ -16,7 +16,8 @@ import (
 type displaced struct{ first, last model.EventKey }
 
 func (d *displaced) add(key model.EventKey) {
-	if d.last = key; d.first == 0 {
+	d.last = key
+	if d.first == 0 {
 		d.first = key
 	}
 }

@@ -126,7 +126,8 @@ func (l *EventLog) findMissing(ctx context.Context) error {
 		default:
 			all = append(all, l.missingSegment(s.firstOrdinal-1, reached))
 		}
-		if all = append(all, s); s.unreadable {
+		all = append(all, s)
+		if s.unreadable {
 			continue
 		}
 		end, err := readCounters(ctx, s.db, 1)
@@ -197,7 +198,8 @@ func (l *EventLog) redoDropped() error {
 	if l.keptAfter.key == 0 || l.segments[0].unreadable {
 		return nil
 	}
-	gone, runs := map[model.EventSource]numberSet{}, l.placedRuns()
+	gone := map[model.EventSource]numberSet{}
+	runs := l.placedRuns()
 	for source, c := range l.covered {
 		first := uint64(math.MaxInt64)
 		for _, r := range runs[source] {

@@ -65,14 +65,16 @@ func (l *EventLog) nextToMerge(keep Retention) []*segment {
 		size := s.length.size(s.file)
 		small := s.mergeable() && size <= maxBytes/2
 		if small && bytes+size <= maxBytes && s.continues(group, maxSpan) {
-			group, bytes = append(group, s), bytes+size
+			group = append(group, s)
+			bytes = bytes + size
 			continue
 		}
 
 		if len(group) > 1 {
 			return group
 		}
-		if group, bytes = nil, 0; small {
+		group, bytes = nil, 0
+		if small {
 			group, bytes = []*segment{s}, size
 		}
 	}
@@ -114,7 +116,8 @@ func (l *EventLog) indexOfGroup(group []*segment) int {
 // merge replaces the newest file of a group by one that has all its events, and then removes the
 // others. After a crash in between, the next start removes them.
 func (l *EventLog) merge(ctx context.Context, group []*segment) (err error) {
-	file, newest := filepath.Join(l.dir, compactingFile), group[len(group)-1]
+	file := filepath.Join(l.dir, compactingFile)
+	newest := group[len(group)-1]
 	l.compacting.Store(true)
 	defer l.compacting.Store(false)
 	defer func() { err = errors.Join(err, removeIfThere(file)) }()
@@ -124,7 +127,8 @@ func (l *EventLog) merge(ctx context.Context, group []*segment) (err error) {
 		return err
 	}
 	merged := newSegment(newest.ordinal, newest.file)
-	merged.db, merged.firstOrdinal = openCopy(file), group[0].firstOrdinal
+	merged.db = openCopy(file)
+	merged.firstOrdinal = group[0].firstOrdinal
 	merged.blocks.Store(blocks)
 	merged.length.freeze(file)
 	if err := errors.Join(merged.loadSealed(ctx), merged.close(), l.cfg.Fault("events merge replace")); err != nil {

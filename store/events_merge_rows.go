@@ -80,7 +80,8 @@ func (m *mergedRows) runOf(key model.EventKey) (run, error) {
 func (m *mergedRows) next(ctx context.Context, rows int, into *rowBatch) error {
 	into.Reset()
 	for ; m.at < len(m.group); m.at++ {
-		s, rest := m.group[m.at], &columnar.Query{After: m.after, Before: math.MaxInt64}
+		s := m.group[m.at]
+		rest := &columnar.Query{After: m.after, Before: math.MaxInt64}
 		file, words := s.blocks.Load(), s.dictionary(ctx)
 		for _, block := range file.Blocks(rest) {
 			c := file.Scan(s.parts(ctx), block, rest)
@@ -90,7 +91,8 @@ func (m *mergedRows) next(ctx context.Context, rows int, into *rowBatch) error {
 					return err
 				}
 				into.add(&row)
-				if m.after = row.Key; into.rows() == rows || into.Size() >= columnar.BlockBytes {
+				m.after = row.Key
+				if into.rows() == rows || into.Size() >= columnar.BlockBytes {
 					return nil
 				}
 			}

@@ -19,7 +19,8 @@ func (l *EventLog) Newest(ctx context.Context, nodes map[model.NodeID]bool, want
 	l.reading.RLock()
 	defer l.reading.RUnlock()
 
-	runs, newest := l.runsOf(nodes), map[model.NodeID]model.Time{}
+	runs := l.runsOf(nodes)
+	newest := map[model.NodeID]model.Time{}
 	for origin, list := range runs {
 		for _, s := range list {
 			page := &EventPage{}

@@ -27,7 +27,8 @@ func (n numberSet) addInPlace(first, last uint64) (numberSet, span) {
 	})
 	until, merged := from, span{first, last}
 	for until < len(n) && n[until].first <= last+1 {
-		merged.first, merged.last = min(merged.first, n[until].first), max(merged.last, n[until].last)
+		merged.first = min(merged.first, n[until].first)
+		merged.last = max(merged.last, n[until].last)
 		until++
 	}
 	return slices.Replace(n, from, until, merged), merged

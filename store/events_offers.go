@@ -21,7 +21,8 @@ func (l *EventLog) Offers(ctx context.Context, minSeverity model.Severity, since
 	ranges, at := l.offers(min(minSeverity, model.SeverityCritical), since)
 	offers = make([]model.CountedRange, len(ranges))
 	for i, r := range ranges {
-		if offers[i].EventRange = r; r.Lost {
+		offers[i].EventRange = r
+		if r.Lost {
 			if offers[i], err = l.countEnds(ctx, r); err != nil {
 				return nil, 0, err
 			}

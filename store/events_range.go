@@ -74,7 +74,8 @@ func (l *EventLog) read(ctx context.Context, of model.EventRange, maxBytes int) 
 	read = slices.DeleteFunc(read, outside)
 	size := 0
 	for i := range read {
-		if size += read[i].Size(); size > maxBytes && i > 0 {
+		size += read[i].Size()
+		if size > maxBytes && i > 0 {
 			piece.Last = read[i-1].Position.Number
 			break
 		}
@@ -153,7 +154,8 @@ func (s *segmentRun) readNumbers(ctx context.Context, first, last uint64, minSev
 			if number > last {
 				return events, damaged, last, nil
 			}
-			if size += page.Events[i].Size(); size > maxBytes && len(events) > 0 {
+			size += page.Events[i].Size()
+			if size > maxBytes && len(events) > 0 {
 				return events, damaged, events[len(events)-1].Position.Number, nil
 			}
 			events = append(events, page.Events[i])

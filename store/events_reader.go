@@ -26,7 +26,8 @@ type eventReader struct {
 
 func (s *segment) newReader(ctx context.Context, q *EventQuery, query *columnar.Query) *eventReader {
 	r := &eventReader{dictionary: s.dictionary(ctx), segment: s, request: q, query: query, parts: s.parts(ctx), anywhere: q.Words.IsAnywhere()}
-	if r.tested = q.Pushdown.columns(); r.anywhere {
+	r.tested = q.Pushdown.columns()
+	if r.anywhere {
 		r.tested |= columnar.Message | columnar.Fields
 	}
 	return r
@@ -79,7 +80,8 @@ func (r *eventReader) eachRow(ctx context.Context, batch *rowBatch, do func(*col
 		if err != nil {
 			return reached, err
 		}
-		if reached = model.EventKey(c.Row.Key); !more {
+		reached = model.EventKey(c.Row.Key)
+		if !more {
 			break
 		}
 	}

@@ -79,11 +79,13 @@ func (l *runList) pack(r *run) {
 			l.ordinal = map[model.EventSource]uint64{}
 		}
 		source = uint64(len(l.sources))
-		l.sources, l.ranges = append(l.sources, r.source()), append(l.ranges, span{r.first, r.last})
+		l.sources = append(l.sources, r.source())
+		l.ranges = append(l.ranges, span{r.first, r.last})
 		l.ordinal[r.source()] = source
 	}
 	reach := &l.ranges[source]
-	reach.first, reach.last = min(reach.first, r.first), max(reach.last, r.last)
+	reach.first = min(reach.first, r.first)
+	reach.last = max(reach.last, r.last)
 	if l.count%runsInBlock == 0 {
 		l.blocks = l.blocks.with(runBlock{r.from, len(l.packed)})
 	}

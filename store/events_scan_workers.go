@@ -82,7 +82,8 @@ func (s *segment) allCommitted(q *EventQuery) bool {
 // share divides a query's keys into count equal parts, and returns the one at index.
 func (q *EventQuery) share(index, count int) EventQuery {
 	part, step := *q, (q.Before-q.After-1)/model.EventKey(count)
-	if part.After += model.EventKey(index) * step; index+1 < count {
+	part.After += model.EventKey(index) * step
+	if index+1 < count {
 		part.Before = part.After + step + 1
 	}
 	return part

@@ -132,7 +132,8 @@ func (r *ranking) add(page *EventPage) {
 func (r *ranking) enough(all []model.KeptEvent) int {
 	size := 0
 	for i := range all {
-		if size += all[i].Size(); i+1 == r.Limit || size >= maxRanked {
+		size += all[i].Size()
+		if i+1 == r.Limit || size >= maxRanked {
 			return i + 1
 		}
 	}
@@ -154,7 +155,8 @@ func (s *segment) rank(ctx context.Context, r *ranking) error {
 		if q.After+1 >= q.Before {
 			return nil
 		}
-		q.committedFrom, q.committedTo = int64(from)/1000, int64(r.end.Committed)/1000
+		q.committedFrom = int64(from) / 1000
+		q.committedTo = int64(r.end.Committed) / 1000
 		page := &EventPage{}
 		err := s.read(ctx, q, page)
 		r.add(page)

@@ -66,7 +66,8 @@ func (s *sums) add(r *columnar.Row, of model.EventSource) {
 	}
 
 	known := &s.sources[s.lastSource]
-	known.first, known.last = min(known.first, number), max(known.last, number)
+	known.first = min(known.first, number)
+	known.last = max(known.last, number)
 	key := sumKey{int64(s.lastSource), committed / summedTime, r.Severity, r.Context, r.Source, r.Name}
 	place, there := s.indexes[key]
 	if !there {

@@ -96,7 +96,8 @@ func (t *sumTotal) add(part *sums) error {
 		}
 
 		e := &model.KeptEvent{Key: part.first, Origin: of.Origin, Position: model.Position{Epoch: of.Epoch, Number: of.first}}
-		e.Severity, e.Committed = model.Severity(key.severity), model.Time(key.hour*1000)
+		e.Severity = model.Severity(key.severity)
+		e.Committed = model.Time(key.hour * 1000)
 		if err := t.names.resolve(&e.Event, key.context, key.source, key.name); err != nil {
 			return err
 		}

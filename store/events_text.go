@@ -31,7 +31,9 @@ var wordSeed = maphash.MakeSeed()
 
 // add takes the next event's words, as appendWords returns them.
 func (f *wordFilter) add(key model.EventKey, words []byte) {
-	f.last, f.rows, f.bytes = key, f.rows+1, f.bytes+len(words)
+	f.last = key
+	f.rows = f.rows + 1
+	f.bytes = f.bytes + len(words)
 	from := 0
 	for at, c := range words {
 		if c != ' ' {

@@ -11,7 +11,8 @@ import (
 // asciiWords has each ASCII letter in lower case, each digit as it is, and a space for all else.
 var asciiWords = func() (table [utf8.RuneSelf]byte) {
 	for c := range table {
-		if table[c] = ' '; isWordRune(rune(c)) {
+		table[c] = ' '
+		if isWordRune(rune(c)) {
 			table[c] = byte(unicode.ToLower(rune(c)))
 		}
 	}
@@ -30,7 +31,8 @@ func appendWords(to, text []byte) []byte {
 			c = asciiWords[text[i]]
 		} else {
 			r, size := utf8.DecodeRune(text[i:])
-			if i += size - 1; continuesWord(r) {
+			i += size - 1
+			if continuesWord(r) {
 				n += utf8.EncodeRune(to[n:], unicode.ToLower(r)) - 1
 				c = to[n]
 			}
@@ -40,7 +42,8 @@ func appendWords(to, text []byte) []byte {
 		last = c
 	}
 
-	if to = to[:n]; last != ' ' {
+	to = to[:n]
+	if last != ' ' {
 		to = append(to, ' ')
 	}
 	return to
@@ -73,12 +76,14 @@ func appendFolded(to []byte, text string) []byte {
 	for len(text) > 0 {
 		afterSpace := len(to) > 0 && to[len(to)-1] == ' '
 		if lower, plain := foldEight(text); plain && (!afterSpace || text[0] != ' ') {
-			to, text = binary.LittleEndian.AppendUint64(to, lower), text[8:]
+			to = binary.LittleEndian.AppendUint64(to, lower)
+			text = text[8:]
 			continue
 		}
 
 		r, size := utf8.DecodeRuneInString(text)
-		if text = text[size:]; r == 'ς' {
+		text = text[size:]
+		if r == 'ς' {
 			r = 'σ' // both are Σ
 		}
 		if !unicode.IsSpace(r) {
@@ -100,7 +105,8 @@ func foldEight(text string) (lower uint64, plain bool) {
 	eight := binary.LittleEndian.Uint64([]byte(text[:8]))
 	below := func(c uint64) uint64 { return ^(eight + (0x80-c)*each) & high }
 
-	spaces, capitals := below(' '+1), below('Z'+1)&^below('A')
+	spaces := below(' ' + 1)
+	capitals := below('Z'+1) &^ below('A')
 	return eight | capitals>>2, eight&high|below(' ')|spaces&(spaces<<8) == 0
 }
 
@@ -117,7 +123,8 @@ func hasLiteral(text, literal string, open bool) bool {
 		if at < 0 {
 			return false
 		}
-		if from += at; !splitsWord(from) && (open || !splitsWord(from+len(literal))) {
+		from += at
+		if !splitsWord(from) && (open || !splitsWord(from+len(literal))) {
 			return true
 		}
 	}

@@ -127,7 +127,8 @@ func (l *EventLog) markDamaged(of model.EventSource, found []uint64) {
 	l.written++
 	l.lostAt = l.written
 	if c := l.covered[of]; c != nil {
-		c.damaged, c.changed = c.damaged.with(union(gone)), l.written
+		c.damaged = c.damaged.with(union(gone))
+		c.changed = l.written
 	}
 }
 
@@ -140,7 +141,8 @@ func (l *EventLog) markUnreadable() {
 	for source, c := range l.covered {
 		if c.unreadable = gone[source]; len(c.unreadable) > 0 {
 			l.written++
-			c.damaged, c.changed = c.damaged.with(c.unreadable), l.written
+			c.damaged = c.damaged.with(c.unreadable)
+			c.changed = l.written
 		}
 	}
 	if slices.ContainsFunc(l.segments, func(s *segment) bool { return s.unreadable }) {
@@ -161,7 +163,8 @@ func (l *EventLog) unreadableCopies(n int) map[model.EventSource]numberSet {
 	if len(lost) == 0 {
 		return nil
 	}
-	gone, runs := map[model.EventSource]numberSet{}, l.placedRuns()
+	gone := map[model.EventSource]numberSet{}
+	runs := l.placedRuns()
 	for source, c := range l.covered {
 		here := c.arrived()
 		gone[source] = here.without(here.without(l.unreadableBetween(runs[source], lost)))

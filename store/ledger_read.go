@@ -103,9 +103,11 @@ func (s *Store) LedgerSurplus(ctx context.Context, b LedgerBounds) (gone []Reque
 	if err != nil {
 		return nil, err
 	}
-	query, arguments := ledgerOld, []any{int64(model.FateDone), int64(b.Since)}
+	query := ledgerOld
+	arguments := []any{int64(model.FateDone), int64(b.Since)}
 	if crowded {
-		query, arguments = ledgerTooMany+" UNION ALL "+ledgerOld, append(arguments, b.MostOfLink, b.Most)
+		query = ledgerTooMany + " UNION ALL " + ledgerOld
+		arguments = append(arguments, b.MostOfLink, b.Most)
 	}
 	err = s.eachRow(ctx, func(rows *sql.Rows) error {
 		var raw []byte

@@ -242,7 +242,9 @@ func (s *Store) openMirror(ctx context.Context, id model.ContextID) (m *Mirror, 
 
 // load reads the mirror's position and lookup tables.
 func (m *Mirror) load(s *session) error {
-	m.state, m.change, m.horizon = MirrorState{}, 0, 0
+	m.state = MirrorState{}
+	m.change = 0
+	m.horizon = 0
 	var ordinal, random int64
 	err := s.decode(func(rows *sql.Rows) error {
 		var chain sql.RawBytes

@@ -93,7 +93,8 @@ func (m *Mirror) flushContact(evenIfReachable bool) {
 // The caller holds io, and the file is open.
 func (m *Mirror) writeContact() error {
 	m.mu.Lock()
-	heard, complete := m.lastContact, !m.abandoned && !m.lacksSamples && m.pending.state == nil
+	heard := m.lastContact
+	complete := !m.abandoned && !m.lacksSamples && m.pending.state == nil
 	m.mu.Unlock()
 	if !complete || heard <= m.state.Heard {
 		return nil

@@ -45,7 +45,8 @@ func (c *Commit) checksBeforeWriting() bool {
 // undo returns to a savepoint, and releases it.
 func (t *Transaction) undo(p *savepoint) error {
 	t.counters, t.chains = p.counters, p.chains
-	t.auditRows, t.auditWritten = t.auditRows[:p.auditRows], p.auditWritten
+	t.auditRows = t.auditRows[:p.auditRows]
+	t.auditWritten = p.auditWritten
 	t.dropOps(p.ops)
 	if !p.inFile {
 		return nil

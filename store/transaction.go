@@ -68,7 +68,8 @@ type Transaction struct {
 func (s *Store) Begin() (*Transaction, error) {
 	s.writing.Lock()
 	t := &Transaction{store: s, counters: s.state.counters, chains: s.state.chains}
-	t.revised, t.schemas = map[int64]model.Revision{}, map[model.SchemaHash]*model.Schema{}
+	t.revised = map[int64]model.Revision{}
+	t.schemas = map[model.SchemaHash]*model.Schema{}
 	err := s.retryCheckpoint()
 	if err == nil {
 		s.writer.releasePageCache()

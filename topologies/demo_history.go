@@ -167,7 +167,8 @@ func backfillHistory(ctx context.Context, client *Client, node string, device *D
 			settings[s.Name] = model.Int64(number)
 		}
 	}
-	key, times := node+device.Path.String(), historyTimes(now)
+	key := node + device.Path.String()
+	times := historyTimes(now)
 	past, err := plant.Past(settings, times, func(at time.Time) bool { return pastFaults[key].covers(now.Sub(at)) })
 	if err != nil {
 		return err

@@ -116,7 +116,8 @@ func (d *incidentRunner) close() {
 func (d *incidentRunner) run(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
-	routine, next := time.NewTicker(time.Second), time.NewTimer(0)
+	routine := time.NewTicker(time.Second)
+	next := time.NewTimer(0)
 	defer routine.Stop()
 	defer next.Stop()
 	for count := 0; ; {

@@ -215,7 +215,9 @@ func (n *Network) memberRows(ctx context.Context, base Row, entry *nodeState) (r
 			row.HTTP = "http://" + p.HTTP
 		}
 		if p.alive() {
-			row.PID, row.Since, row.State = p.PID, p.Since, StateSilent
+			row.PID = p.PID
+			row.Since = p.Since
+			row.State = StateSilent
 		}
 		for _, m := range members {
 			if m.Name == row.Member && m.Up {

@@ -158,7 +158,9 @@ func (n *launcher) start(command []string, dir, output string) (*childProcess, e
 	}
 	defer log.Close()
 	cmd := exec.Command(command[0], command[1:]...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, log, log
+	cmd.Dir = dir
+	cmd.Stdout = log
+	cmd.Stderr = log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if !n.detached {
 		cmd.SysProcAttr.Pdeathsig = syscall.SIGKILL

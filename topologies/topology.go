@@ -199,7 +199,8 @@ type End struct{ Node, Link string }
 // Ends returns both ends of a link. Each end names the link after its peer. If two nodes provide
 // for each other, or one for itself, the peer's role is appended to keep the names unique.
 func (t *Topology) Ends(l *Link) (provider, consumer End) {
-	provider, consumer = End{l.Provider, l.Consumer}, End{l.Consumer, l.Provider}
+	provider = End{l.Provider, l.Consumer}
+	consumer = End{l.Consumer, l.Provider}
 	for i := range t.Links {
 		if other := &t.Links[i]; other.Provider == l.Consumer && other.Consumer == l.Provider {
 			provider.Link += "-consumer"

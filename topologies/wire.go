@@ -40,7 +40,8 @@ func (w *wires) notifyChanged() {
 func (w *wires) setCut(on direction, cut bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.cut[on] = cut; !cut {
+	w.cut[on] = cut
+	if !cut {
 		delete(w.cut, on)
 	}
 	for l, dir := range w.lanes {
@@ -110,7 +111,8 @@ func (w *wires) dial(ctx context.Context, node, address string) (net.Conn, error
 		return nil, fail(syscall.ECONNREFUSED)
 	}
 	w.port++
-	there, back := w.lane(direction{node, l.node}), w.lane(direction{l.node, node})
+	there := w.lane(direction{node, l.node})
+	back := w.lane(direction{l.node, node})
 	here := wireAddr(fmt.Sprintf("%s:%d", node, w.port))
 	select {
 	case l.waiting <- &wireConn{wires: w, in: there, out: back, local: wireAddr(address), remote: here}:
@@ -292,7 +294,8 @@ func (l *lane) setDeadline(d *deadline, at time.Time) {
 	if d.timer != nil {
 		d.timer.Stop()
 	}
-	if d.at = at; !at.IsZero() {
+	d.at = at
+	if !at.IsZero() {
 		d.timer = time.AfterFunc(time.Until(at), func() {
 			l.mu.Lock()
 			defer l.mu.Unlock()

@@ -161,7 +161,9 @@ func (t *Tree) put(p *Put) (oldSlots SlotRun) {
 		t.bind(r, p.Schema)
 	}
 	r.origin, r.number = key.origin, key.number
-	r.label, r.settings, r.extra = p.Label, p.Settings, p.Extra
+	r.label = p.Label
+	r.settings = p.Settings
+	r.extra = p.Extra
 	r.epoch, r.version = epoch, p.Version.Number
 	route := c.internRoute(p.Route)
 	c.releaseRoute(r.route)

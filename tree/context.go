@@ -130,7 +130,8 @@ func (c *contextTable) internRoute(r Route) uint32 {
 			i, c.freeRoute = c.freeRoute[n-1], c.freeRoute[:n-1]
 		} else {
 			i = uint32(len(c.routes))
-			c.routes, c.routeUse = append(c.routes, nil), append(c.routeUse, 0)
+			c.routes = append(c.routes, nil)
+			c.routeUse = append(c.routeUse, 0)
 		}
 		c.routes[i] = slices.Clone(r)
 		c.routeOf[text] = i

@@ -20,7 +20,8 @@ func (n *interned[K]) acquire(value K) uint32 {
 			n.values[i] = value
 		} else {
 			i = uint32(len(n.values))
-			n.values, n.uses = append(n.values, value), append(n.uses, 0)
+			n.values = append(n.values, value)
+			n.uses = append(n.uses, 0)
 		}
 		n.numbers[value] = i
 	}

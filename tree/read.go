@@ -128,7 +128,8 @@ func (t *Tree) Snapshot(path model.Path) (contexts []Context, head uint64) {
 func (t *Tree) walk(i Index, descend func(model.Path) bool, visit func(*Context) bool, at *Context) bool {
 	r := &t.contexts.records[i]
 	if r.schema != nil {
-		if *at = t.contexts.context(i); !visit(at) {
+		*at = t.contexts.context(i)
+		if !visit(at) {
 			return false
 		}
 	}
@@ -230,7 +231,8 @@ func (t *Tree) Freshness(path model.Path) (f Freshness, variables int) {
 		if slot == run.First {
 			f.Quality = quality
 		}
-		f.Quality, f.Newest = f.Quality.Worse(quality), max(f.Newest, reading.Sample.Source)
+		f.Quality = f.Quality.Worse(quality)
+		f.Newest = max(f.Newest, reading.Sample.Source)
 		if reading.Since != 0 && (f.Stale == 0 || reading.Since < f.Stale) {
 			f.Stale = reading.Since
 		}

@@ -122,7 +122,8 @@ func (t *Tree) oldestNeeded() (first, held uint64) {
 	held = first
 	for _, r := range *t.readers.Load() {
 		behind := r.oldestNeeded.Load()
-		if first = min(first, behind); r.holds.Load() {
+		first = min(first, behind)
+		if r.holds.Load() {
 			held = min(held, behind)
 		}
 	}
@@ -291,8 +292,10 @@ func (t *Tree) LatestIn(contexts []Index) Run {
 // reserve allocates the columns for count samples.
 func (run *Run) reserve(count int) {
 	run.Slots, run.Bits = make([]Slot, 0, count), make([]uint64, 0, count)
-	run.Source, run.Owner = make([]model.Time, 0, count), make([]model.Time, 0, count)
-	run.Quality, run.Versions = make([]uint16, 0, count), make([]uint64, 0, count)
+	run.Source = make([]model.Time, 0, count)
+	run.Owner = make([]model.Time, 0, count)
+	run.Quality = make([]uint16, 0, count)
+	run.Versions = make([]uint64, 0, count)
 }
 
 // appendRun appends the latest samples of a range of slots. Restored samples, and those before

@@ -180,7 +180,8 @@ func (r *ring) recycled() (c *chunk) {
 		r.spare = r.spare[:last]
 	}
 	for last := len(r.surplus) - 1; c == nil && last >= 0; last-- {
-		c, r.surplus = r.surplus[last].Value(), r.surplus[:last]
+		c = r.surplus[last].Value()
+		r.surplus = r.surplus[:last]
 	}
 	return c
 }

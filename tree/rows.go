@@ -8,7 +8,8 @@ import "banyan/model"
 // once per context. The arguments of visit are reused, and visit must not call the tree.
 func (t *Tree) ReadRows(path model.Path, names []string, visit func(*Context, []model.Sample)) {
 	var schema *model.Schema
-	columns, samples := make([]column, len(names)), make([]model.Sample, len(names))
+	columns := make([]column, len(names))
+	samples := make([]model.Sample, len(names))
 	t.Walk(path, func(at model.Path) bool { return at == path }, func(c *Context) bool {
 		if c.Path == path {
 			return true

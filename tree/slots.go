@@ -86,7 +86,8 @@ func (s *slotTable) coalesce(oldest uint64) {
 			n++
 		}
 		all = append(all, runs[:n]...)
-		if s.free[count] = slices.Clone(runs[n:]); len(runs) == n {
+		s.free[count] = slices.Clone(runs[n:])
+		if len(runs) == n {
 			delete(s.free, count)
 		}
 	}

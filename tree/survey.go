@@ -51,7 +51,8 @@ func (t *Tree) summarize(c *Context, state int, s *Summary) {
 		if code&flagNone == 0 {
 			newest, valued = max(newest, p.version[at]), true
 		}
-		if code &^= flagNone; code != 0 {
+		code &^= flagNone
+		if code != 0 {
 			if q := model.QualityFromCode(code); q.Reason != model.ReasonUnsupported {
 				s.Worst = s.Worst.Worse(q)
 			}

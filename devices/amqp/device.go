@@ -101,7 +101,8 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 // consume processes deliveries. The first backlogAtStart of them were already in the queue when the
 // connection was made.
 func (d *device) consume(ctx context.Context, publish devices.Publisher, channel *amqp091.Channel, deliveries <-chan amqp091.Delivery, backlogAtStart uint64) (err error) {
-	expiry, measure := time.NewTicker(time.Second), time.NewTicker(backlogPeriod)
+	expiry := time.NewTicker(time.Second)
+	measure := time.NewTicker(backlogPeriod)
 	defer expiry.Stop()
 	defer measure.Stop()
 	for err == nil && ctx.Err() == nil {

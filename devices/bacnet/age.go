@@ -91,7 +91,8 @@ func (d *device) expiry(o *object) time.Time {
 
 	// With a subscription, the value stays fresh while the node hears from the device, unless the read
 	// that verifies it is long overdue.
-	unheard, unverified := d.lastHeard.Add(limit), o.confirmed.Add(limit+2*verifyEvery)
+	unheard := d.lastHeard.Add(limit)
+	unverified := o.confirmed.Add(limit + 2*verifyEvery)
 	if unheard.Before(unverified) {
 		return unheard
 	}

@@ -119,7 +119,8 @@ func (d *device) locate(ctx context.Context, configured client.Address) (*sessio
 	// A router need not be a device itself, so its silence must not hold up the search.
 	untried := configured.IP.IsValid() && configured != last
 	if s == nil && untried && d.responds(ctx, configured, d.requestTimeout()/9) {
-		s, untried = attempt(d.tryAddress(ctx, configured, configured.IP)), false
+		s = attempt(d.tryAddress(ctx, configured, configured.IP))
+		untried = false
 	}
 	if s == nil {
 		s = attempt(d.searchIfDue(ctx, configured.IP))

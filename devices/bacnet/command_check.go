@@ -72,7 +72,8 @@ func (d *device) priorityIn(arguments []model.Argument) (int, error) {
 
 // endTimeIn returns the end time that the argument for or until gives, or zero if there is none.
 func endTimeIn(arguments []model.Argument) (time.Time, error) {
-	length, until := devices.Argument(arguments, "for"), devices.Argument(arguments, "until")
+	length := devices.Argument(arguments, "for")
+	until := devices.Argument(arguments, "until")
 	now := time.Now().Round(0) // the wall clock, as after a restart
 	end := now.Add(length.Duration())
 	switch {
@@ -91,7 +92,8 @@ func endTimeIn(arguments []model.Argument) (time.Time, error) {
 }
 
 func (d *description) valueIn(arguments []model.Argument) (e wire.Element, err error) {
-	value, text := devices.Argument(arguments, "value"), devices.Argument(arguments, "text")
+	value := devices.Argument(arguments, "value")
+	text := devices.Argument(arguments, "text")
 	if value.IsNone() == text.IsNone() {
 		return e, invalid.Input("", "give either value or text")
 	}

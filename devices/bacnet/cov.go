@@ -150,7 +150,8 @@ func (d *device) subscriptionsDue(s *session, limit int) (due []*object, next ti
 	wanted := slices.DeleteFunc(slices.Clone(d.order), func(o *object) bool { return !o.isReadable() || o.unresponsive || o.desc.noCOV })
 	slices.SortStableFunc(wanted, byNeed)
 	for _, o := range wanted {
-		held, isDue := now.Before(o.cov.expires), !now.Before(o.cov.due)
+		held := now.Before(o.cov.expires)
+		isDue := !now.Before(o.cov.due)
 		switch {
 		case !held && (!isDue || now.Before(s.cov.fullUntil)): // the device has refused it, or is full
 		case limit > 0:

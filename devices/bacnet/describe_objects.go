@@ -111,7 +111,8 @@ func (d *device) applyDescription(out publisher, r objectRead) error {
 		return err
 	}
 
-	label, layout := cmp.Or(desc.name, o.label), d.driver.layoutOf(desc.shape)
+	label := cmp.Or(desc.name, o.label)
+	layout := d.driver.layoutOf(desc.shape)
 	if _, err := out.Child(o.id.String(), label, layout.schema); err != nil {
 		return err
 	}
@@ -120,7 +121,9 @@ func (d *device) applyDescription(out publisher, r objectRead) error {
 	if !continues || o.redefined {
 		o.reading = reading{}
 	}
-	o.desc, o.label, o.layout = desc, label, layout
+	o.desc = desc
+	o.label = label
+	o.layout = layout
 
 	// A property that got no answer is taken as absent, but the packet may only have been lost.
 	pause := describeEvery

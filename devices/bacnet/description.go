@@ -132,7 +132,8 @@ func describe(id wire.Object, p properties) (*description, error) {
 	d.unit = cmp.Or(d.fixedUnit, unitOf(p.first(wire.Units)), unitOf(p.first(wire.OutputUnits)))
 
 	increment, given := numberOf(p.first(wire.COVIncrement))
-	if d.increment = increment; !given && slices.Contains(d.static, wire.COVIncrement) {
+	d.increment = increment
+	if !given && slices.Contains(d.static, wire.COVIncrement) {
 		d.increment = -1
 	}
 
@@ -193,7 +194,8 @@ func (d *description) nameStates(p properties) {
 func scaleOf(e wire.Element) (float64, error) {
 	scale, ok := e.Float()
 	if exponent, isInteger := e.Signed(); isInteger && !e.IsField(0) {
-		scale, ok = math.Pow10(int(max(min(exponent, 400), -400))), true
+		scale = math.Pow10(int(max(min(exponent, 400), -400)))
+		ok = true
 	}
 
 	switch {

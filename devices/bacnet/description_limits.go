@@ -34,7 +34,8 @@ func limitsOf(p properties) limits {
 	}
 
 	l := limits{resolution: number(wire.Resolution).Float64(), hasFeedback: !number(wire.FeedbackValue).IsNone()}
-	lowest, highest := number(wire.MinPresentValue), number(wire.MaxPresentValue)
+	lowest := number(wire.MinPresentValue)
+	highest := number(wire.MaxPresentValue)
 	if !lowest.Equal(highest) { // limits that nobody has configured are both 0
 		l.lowest, l.highest = lowest, highest
 	}

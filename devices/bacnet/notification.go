@@ -68,7 +68,8 @@ func (d *device) noteNotification(n *client.Notice) bool {
 }
 
 func (d *device) noteTransition(id wire.Object, kind uint64, t *transition, body wire.List) {
-	severity, message := model.SeverityInfo, t.message(d.title(id, ""), transitionTo(t.state))
+	severity := model.SeverityInfo
+	message := t.message(d.title(id, ""), transitionTo(t.state))
 	switch {
 	case kind == notifyAck:
 		message += ", acknowledged"

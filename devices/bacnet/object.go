@@ -130,7 +130,8 @@ func (o *object) update(list []wire.Property, results []client.Result) {
 		case wire.RelinquishDefault:
 			o.defaultValue, _ = o.desc.valueOf(e)
 		case wire.WeeklySchedule:
-			if o.week = ""; r.Err == nil {
+			o.week = ""
+			if r.Err == nil {
 				o.week = string(wire.Encode(r.Value...))
 			}
 		case wire.DoorStatus, wire.LockStatus, wire.DoorAlarmState:
@@ -167,7 +168,8 @@ func nameOf(e wire.Element, names wire.Names, prefix string) string {
 // updateValue applies a result. If that has no value, the last value and its time stay.
 func (o *object) updateValue(r *client.Result) {
 	var value model.Value
-	if o.valueProblem = problemOf(r.Err); r.Err == nil {
+	o.valueProblem = problemOf(r.Err)
+	if r.Err == nil {
 		value, o.valueProblem = o.desc.valueOf(r.Value.At(0))
 	}
 

@@ -126,7 +126,8 @@ func endpointOf(s devices.Settings, name string) (devices.Endpoint, error) {
 }
 
 func stationOf(s devices.Settings, router devices.Endpoint) (wire.Station, error) {
-	station, text := wire.Station{Network: uint16(s["network"].Int64())}, s["mac"].Text()
+	station := wire.Station{Network: uint16(s["network"].Int64())}
+	text := s["mac"].Text()
 	switch {
 	case station.Network == 0 && text == "":
 		return station, nil

@@ -170,7 +170,8 @@ func (d *device) refresh(ctx context.Context, out publisher, s *session, reads [
 		devices.PaceOf(ctx).Pause()
 
 		d.locked(func() {
-			if err = errSessionEnded; d.session == s {
+			err = errSessionEnded
+			if d.session == s {
 				err = d.applyAll(out, chunk)
 			}
 		})

@@ -105,7 +105,8 @@ func (d *device) checkSet(ctx context.Context, out publisher, s *session, o *obj
 // evaluateSet keeps a set value, forgets it or raises its alert, depending on what its slot holds. The
 // caller holds mu.
 func (d *device) evaluateSet(s *session, set setValue, slot string, boot uint32) {
-	present, tellsRestarts := digest(slot) == set.Value, boot != 0 && set.Boot != 0
+	present := digest(slot) == set.Value
+	tellsRestarts := boot != 0 && set.Boot != 0
 	switch {
 	// Somebody else has written it again.
 	case set.Alert != "" && present:

@@ -38,7 +38,8 @@ func (d *device) publishStatus(out publisher, s *session) {
 	}
 	d.countObjects(&counts)
 
-	updates, now := make([]devices.Update, deviceVariables), model.TimeOf(time.Now())
+	updates := make([]devices.Update, deviceVariables)
+	now := model.TimeOf(time.Now())
 	for i := range updates {
 		updates[i] = devices.Update{Variable: i, Value: model.Int64(counts[i]), Source: now}
 		if schema.Variables[i].Type == model.TypeString {

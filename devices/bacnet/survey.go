@@ -129,7 +129,8 @@ func (s *survey) askEach(ctx context.Context) []client.Announced {
 	forEachParallel(hosts, func(i int, host netip.Addr) {
 		a := client.Announced{Address: client.Address{IP: netip.AddrPortFrom(host, s.Port)}}
 		instance, ok := instanceAt(ctx, s.conn(a))
-		if a.Instance = instance; ok && (instance == s.Instance || s.Instance == wire.AnyInstance) {
+		a.Instance = instance
+		if ok && (instance == s.Instance || s.Instance == wire.AnyInstance) {
 			found[i] = a
 		}
 	})

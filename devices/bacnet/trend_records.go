@@ -45,7 +45,8 @@ func (s *session) records(ctx context.Context, log wire.Object, g gap, until tim
 			return all, page.Err
 		}
 
-		before, entries := len(all), page.Value.Field(5).List.Split(0)
+		before := len(all)
+		entries := page.Value.Field(5).List.Split(0)
 		for _, entry := range entries {
 			r, err := recordOf(entry, g.Clock)
 			switch {
@@ -54,7 +55,8 @@ func (s *session) records(ctx context.Context, log wire.Object, g gap, until tim
 			case !r.at.Before(until):
 				return all, nil
 			case r.at.After(after):
-				all, after = append(all, r), r.at
+				all = append(all, r)
+				after = r.at
 			}
 		}
 

@@ -145,15 +145,18 @@ func (d *description) elementOf(v model.Value) (wire.Element, error) {
 	switch d.tag {
 	case wire.TagReal:
 		losesDigits := math.Abs(f) > 1<<24 && float64(float32(f)) != f
-		fits, e = isFinite(f) && !losesDigits, wire.Real(float32(f))
+		fits = isFinite(f) && !losesDigits
+		e = wire.Real(float32(f))
 	case wire.TagDouble:
 		fits, e = isFinite(f), wire.Double(f)
 	case wire.TagEnum:
 		e = wire.Enum(v.Bits())
 	case wire.TagUnsigned:
-		fits, e = n >= 0 && n <= math.MaxUint32, wire.Unsigned(v.Bits())
+		fits = n >= 0 && n <= math.MaxUint32
+		e = wire.Unsigned(v.Bits())
 	case wire.TagSigned:
-		fits, e = n >= math.MinInt32 && n <= math.MaxInt32, wire.Signed(n)
+		fits = n >= math.MinInt32 && n <= math.MaxInt32
+		e = wire.Signed(n)
 	}
 	if !fits {
 		return e, invalid.Input("", "an object of the type %s cannot hold %s", d.typ, v)

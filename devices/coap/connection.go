@@ -40,7 +40,8 @@ func targetOf(s devices.Settings) (to target, err error) {
 	if to.endpoint, err = devices.ParseEndpoint("url", u.Host, ports[u.Scheme]); err != nil {
 		return to, err
 	}
-	identity, key := s["psk_identity"].Text(), s["psk"].Text()
+	identity := s["psk_identity"].Text()
+	key := s["psk"].Text()
 	switch {
 	case u.Scheme == "coap" && identity+s[devices.SettingCA].Text()+s[devices.SettingClientCertificate].Text() != "":
 		err = devices.BadSetting("url", "keys and certificates need coaps://")

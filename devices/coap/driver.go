@@ -84,7 +84,8 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if err != nil {
 		return nil, err
 	}
-	profile, listed := s[devices.SettingProfile].Text(), s["resources"].Text()
+	profile := s[devices.SettingProfile].Text()
+	listed := s["resources"].Text()
 	if profile != "" && listed != "" {
 		return nil, devices.BadSetting("resources", "give either profile or resources")
 	}

@@ -40,7 +40,8 @@ func (d *device) Write(ctx context.Context, variable int, value model.Value, pub
 		if err != nil {
 			return err
 		}
-		if confirmed = true; !response.succeeded() {
+		confirmed = true
+		if !response.succeeded() {
 			refusal = model.Errorf(model.KindInvalid, "%v", response.problem)
 		}
 		seen, code, err = d.readBack(ctx, point, value, publish)

@@ -183,7 +183,8 @@ func (r *Recorder) rename(parent *Recorder, segment, label string) {
 	if slices.Contains(r.labels, label) {
 		parent.complain("child %s is %q and %q by turns: one segment, two things", segment, r.label, label)
 	}
-	r.labels, r.label = append(r.labels, r.label), label
+	r.labels = append(r.labels, r.label)
+	r.label = label
 }
 
 // rebind changes a child's schema. An equal schema at a new address is reported, since it would be

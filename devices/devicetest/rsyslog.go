@@ -20,7 +20,8 @@ func Rsyslog(t testing.TB, global, actions string) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(sockets) })
-	socket, config := filepath.Join(sockets, "log"), filepath.Join(dir, "rsyslog.conf")
+	socket := filepath.Join(sockets, "log")
+	config := filepath.Join(dir, "rsyslog.conf")
 	text := fmt.Sprintf(`global(workDirectory="%s" %s)
 module(load="imuxsock" SysSock.Use="off")
 input(type="imuxsock" Socket="%s")

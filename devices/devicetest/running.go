@@ -41,7 +41,8 @@ type Running struct {
 // Start runs a device whose settings are given as NAME=TEXT.
 func Start(t testing.TB, driver devices.Driver, pairs ...string) *Running {
 	t.Helper()
-	schema, settings := devices.Complete(driver.Schema()), devices.Settings{}
+	schema := devices.Complete(driver.Schema())
+	settings := devices.Settings{}
 	for _, pair := range pairs {
 		name, text, _ := strings.Cut(pair, "=")
 		value, err := model.ParseText(schema.Settings[schema.SettingIndex(name)].Type, text)

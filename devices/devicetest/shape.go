@@ -83,7 +83,8 @@ func (s *suite) childrenAreGuarded(t *testing.T, sample devices.Settings) {
 // each calls visit for all descendants.
 func (r *Recorder) each(parentPath []string, visit func(path []string, schema *model.Schema)) {
 	for _, segment := range r.Children() {
-		child, path := r.At(segment), append(parentPath[:len(parentPath):len(parentPath)], segment)
+		child := r.At(segment)
+		path := append(parentPath[:len(parentPath):len(parentPath)], segment)
 		visit(path, child.schema)
 		child.each(path, visit)
 	}

@@ -96,7 +96,8 @@ func (d Driver) Discover(ctx context.Context, addr netip.Addr, hints devices.Set
 		return devices.Found{}, false, err
 	}
 	q := query{options: &o}
-	if _ = q.run(ctx); q.answer == nil {
+	_ = q.run(ctx)
+	if q.answer == nil {
 		return devices.Found{}, false, ctx.Err()
 	}
 	return devices.Found{Kind: Kind, Name: server, Description: "answers DNS queries, this one with " + q.rcode(), Settings: found}, true, nil

@@ -76,7 +76,8 @@ func trustedFolders(folder string) error {
 
 // allowedPlugins returns the paths in allowedFile, or none if there is no such file.
 func allowedPlugins(dir string) (paths []string, err error) {
-	file, what := filepath.Join(dir, allowedFile), "the file exec/"+allowedFile
+	file := filepath.Join(dir, allowedFile)
+	what := "the file exec/" + allowedFile
 	info, err := os.Lstat(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil

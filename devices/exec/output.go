@@ -56,7 +56,8 @@ func (r *outputParser) addProblem(name, format string, args ...any) {
 	if r.invalid == nil {
 		r.invalid = map[string]bool{}
 	}
-	if r.invalid[name] = true; len(r.problems) == maxListed {
+	r.invalid[name] = true
+	if len(r.problems) == maxListed {
 		r.more++
 		return
 	}
@@ -89,7 +90,8 @@ func (r *outputParser) readLines(text string) {
 			r.addProblem(fmt.Sprintf("line %d", number), "it is not name=value")
 			continue
 		}
-		name, value = strings.TrimSpace(name), strings.TrimSpace(value)
+		name = strings.TrimSpace(name)
+		value = strings.TrimSpace(value)
 		r.add(name, func(kind model.Type) (model.Value, error) {
 			if value == "" && kind != model.TypeString {
 				return model.Value{}, nil

@@ -39,7 +39,8 @@ func (o *options) mayRun(dir string) error {
 	}
 	parts := strings.Split(inside, string(filepath.Separator))
 	for i, part := range parts {
-		path, what = filepath.Join(path, part), "the folder "+filepath.Join(parts[:i+1]...)
+		path = filepath.Join(path, part)
+		what = "the folder " + filepath.Join(parts[:i+1]...)
 		wanted := ownFolder
 		if i == len(parts)-1 {
 			what, wanted = "the program", ownProgram

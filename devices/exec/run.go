@@ -100,7 +100,8 @@ func run(ctx context.Context, o *options) (result, error) {
 	case <-ended:
 		exitedItself = true
 	case <-out.full:
-		flooded, err = true, fmt.Errorf("it printed more than %d bytes and was killed", maxOutput)
+		flooded = true
+		err = fmt.Errorf("it printed more than %d bytes and was killed", maxOutput)
 	case <-ctx.Done():
 		err = errTimedOut()
 	}

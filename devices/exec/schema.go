@@ -155,7 +155,8 @@ func parsePoints(text string) ([]point, error) {
 		if err != nil || !slices.Contains(pointTypes, kind) {
 			return nil, devices.BadSetting("points", "line %d: %q is not a type of a point: use bool, int64, float64, string, duration or time", number, parts[1])
 		}
-		if p.typ = kind; len(parts) == 3 {
+		p.typ = kind
+		if len(parts) == 3 {
 			p.unit = strings.TrimSpace(parts[2])
 		}
 		if len(p.unit) > 32 {

@@ -112,7 +112,8 @@ func (f *flow) setIPv6(b []byte) {
 				length = 8 * (1 + int(rest[1]))
 			}
 		case 44: // fragment
-			if length = 8; len(rest) >= 4 {
+			length = 8
+			if len(rest) >= 4 {
 				firstFragment = binary.BigEndian.Uint16(rest[2:])&^7 == 0
 			}
 		case 51: // authentication

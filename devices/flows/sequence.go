@@ -35,13 +35,17 @@ func (s *sequence) record(number, count uint32) int64 {
 	switch {
 	case !s.known:
 	case ahead > 0 && ahead < maxGap:
-		s.from, s.to, s.open = next, at, uint32(ahead)
+		s.from = next
+		s.to = at
+		s.open = uint32(ahead)
 		missing = int64(ahead)
 	case ahead < 0 && at-s.from < s.to-s.from && count <= s.open:
 		s.open -= count
 		return -int64(count)
 	}
-	s.known, s.last, s.count = true, number, count
+	s.known = true
+	s.last = number
+	s.count = count
 	return missing
 }
 

@@ -29,7 +29,8 @@ func (c *collector) handleSets(e *exporter, f format, datagram []byte, now model
 	at.arrived = now
 	records, sure := 0, true
 	for len(sets) >= 4 {
-		set, length := binary.BigEndian.Uint16(sets), int(binary.BigEndian.Uint16(sets[2:]))
+		set := binary.BigEndian.Uint16(sets)
+		length := int(binary.BigEndian.Uint16(sets[2:]))
 		if length < 4 || length > len(sets) {
 			c.countUnparsed(e.address, datagram, "it has a set that is cut short")
 			sure = false

@@ -68,7 +68,8 @@ func compile(fields []netflow.Field, scopes int) (*template, error) {
 		if e == systemInit {
 			t.bootField = len(t.fields)
 		}
-		t.fields, t.elements = append(t.fields, f), append(t.elements, e)
+		t.fields = append(t.fields, f)
+		t.elements = append(t.elements, e)
 	}
 	switch {
 	case t.minSize == 0:
@@ -103,7 +104,8 @@ func readTemplate(set []byte, f format, options bool) (id uint16, t *template, r
 	case f == formatNetFlow9:
 		var all []netflow.NFv9OptionsTemplateRecord
 		if all, err = netflow.DecodeNFv9OptionsTemplateSet(record); err == nil && len(all) == 1 {
-			fields, scopes = append(all[0].Scopes, all[0].Options...), len(all[0].Scopes)
+			fields = append(all[0].Scopes, all[0].Options...)
+			scopes = len(all[0].Scopes)
 		}
 	default:
 		var all []netflow.IPFIXOptionsTemplateRecord

@@ -59,7 +59,8 @@ func (Driver) Open(settings devices.Settings) (devices.Device, error) {
 		d.folders = append(d.folders, &componentFolder{Rows: *devices.ProcessRows(), schema: processSchema, read: read})
 	}
 	if socket := systemBus(); socket != "" && settings["systemd"].Bool() {
-		d.folders, d.systemd = append(d.folders, unitsOf(socket)), true
+		d.folders = append(d.folders, unitsOf(socket))
+		d.systemd = true
 	}
 	return d, nil
 }

@@ -112,7 +112,8 @@ func unitsOf(socket string) *componentFolder {
 	f := &componentFolder{Rows: devices.Rows{Segment: unitFolder, Label: "Failed systemd units"}, schema: unitSchema}
 	var device devices.Publisher
 	f.prepare = func(publish devices.Publisher) error {
-		if device = publish; u.failed != nil {
+		device = publish
+		if u.failed != nil {
 			return nil
 		}
 		return u.restore(publish, &f.Rows)

@@ -48,7 +48,8 @@ func (d Driver) discoverAt(ctx context.Context, u *url.URL) (devices.Found, bool
 		return devices.Found{}, false, err
 	}
 	x := exchange{device: &device{options: o}}
-	if _ = x.run(ctx); !x.answered {
+	_ = x.run(ctx)
+	if !x.answered {
 		return devices.Found{}, false, ctx.Err() // no answer is not an error, but a timeout is
 	}
 	return devices.Found{

@@ -48,7 +48,9 @@ func (x *exchange) run(ctx context.Context) error {
 	began := time.Now()
 	defer func() { x.latency = time.Since(began) }()
 	x.cookies, _ = cookiejar.New(nil) // it never fails
-	target, method, body := o.url, o.method, o.body
+	target := o.url
+	method := o.method
+	body := o.body
 	for {
 		response, done, err := x.sendAuthenticated(ctx, target, method, body)
 		if err != nil {
@@ -69,7 +71,8 @@ func (x *exchange) run(ctx context.Context) error {
 		if x.redirects > o.maxRedirects {
 			return fmt.Errorf("there are more than %d redirects, the last one to %s", o.maxRedirects, displayURL(next))
 		}
-		if method, body = afterRedirect(response.StatusCode, method, body); ctx.Err() != nil {
+		method, body = afterRedirect(response.StatusCode, method, body)
+		if ctx.Err() != nil {
 			return x.explain(ctx.Err())
 		}
 		target = next

@@ -71,7 +71,8 @@ func (p *phases) trace(host string) *httptrace.ClientTrace {
 		ConnectDone: func(_, address string, err error) {
 			note(func(now time.Time) {
 				if err == nil {
-					p.connect, p.server = p.connect+now.Sub(p.dialling[address]), address
+					p.connect = p.connect + now.Sub(p.dialling[address])
+					p.server = address
 				}
 			})
 		},

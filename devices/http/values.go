@@ -219,7 +219,8 @@ func (t tablePlan) rows(document any, now model.Time) ([]mapping.Row, error) {
 	rows := make([]mapping.Row, len(elements))
 	for i, element := range elements {
 		key, isMember := element.Path[len(element.Path)-1].(spec.Name)
-		if rows[i] = (mapping.Row{Name: string(key), Lookup: lookupIn(element.Node, now)}); t.index == nil && !isMember {
+		rows[i] = (mapping.Row{Name: string(key), Lookup: lookupIn(element.Node, now)})
+		if t.index == nil && !isMember {
 			return nil, fmt.Errorf("the rows of %s are in an array, so the table needs an index", t.path)
 		}
 		parts := make([]string, len(t.index))

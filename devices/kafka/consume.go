@@ -134,7 +134,8 @@ func (m *member) skipUnreadable(ctx context.Context, partition int32, problem er
 	if err != nil {
 		return 0, err
 	}
-	first, next := ends[partition].Offset, m.assignment.next[partition].Offset
+	first := ends[partition].Offset
+	next := m.assignment.next[partition].Offset
 	m.reportDeleted(partition, first)
 	if next > first {
 		m.batch.Gap(0, "%s: the group's offset %d is past the end, so the partition is read again from %d", where, next, first)

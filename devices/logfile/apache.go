@@ -32,7 +32,8 @@ func (c *lineParser) apacheError(line string, e *model.Event, out *fields) bool 
 		return false
 	}
 	if module, of, found := strings.Cut(level, ":"); found {
-		if level = of; module != "" {
+		level = of
+		if module != "" {
 			out.add("module", model.String(module))
 		}
 	}
@@ -162,7 +163,8 @@ func (c *lineParser) apacheAccess(line string, e *model.Event, out *fields) bool
 		if !ok {
 			break
 		}
-		if rest = strings.TrimPrefix(following, " "); text != "-" && text != "" {
+		rest = strings.TrimPrefix(following, " ")
+		if text != "-" && text != "" {
 			out.add(name, model.String(text))
 		}
 	}

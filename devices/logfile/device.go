@@ -60,7 +60,8 @@ func (d *device) readable() error {
 		if err != nil {
 			return explain(o.folder, err)
 		}
-		if names = names[:0]; len(all) > maxFiles {
+		names = names[:0]
+		if len(all) > maxFiles {
 			return model.Errorf(model.KindUnavailable, "%d files match the path, but at most %d are followed: use a narrower pattern", len(all), maxFiles)
 		}
 		for _, e := range all {

@@ -181,7 +181,8 @@ func (f *file) skipToEnd() error {
 
 // adopt sets the read position from a fingerprint that the file matches.
 func (f *file) adopt(read fingerprint) error {
-	f.fingerprint, f.start = read, make([]byte, min(read.offset, checksumBytes))
+	f.fingerprint = read
+	f.start = make([]byte, min(read.offset, checksumBytes))
 	_, err := f.handle.ReadAt(f.start, 0)
 	return err
 }

@@ -178,7 +178,8 @@ func (f *follower) readChunk(t *trail, p *file, now time.Time) (more bool, err e
 	if used > 0 {
 		p.advance(data, before, used)
 	}
-	p.drained, p.drainedWith = used == 0 || whole && !f.full(), mode
+	p.drained = used == 0 || whole && !f.full()
+	p.drainedWith = mode
 	return !p.drained, nil
 }
 
@@ -218,7 +219,8 @@ func (f *follower) addEvents(t *trail, p *file, data []byte, mode flushMode) (us
 		if size == 0 {
 			return used
 		}
-		if origin.part = 0; !whole || p.part > 0 {
+		origin.part = 0
+		if !whole || p.part > 0 {
 			origin.part = int(p.part) + 1
 		}
 		if units := frame.separate(data[used : used+size]); units != nil {
@@ -228,7 +230,8 @@ func (f *follower) addEvents(t *trail, p *file, data []byte, mode flushMode) (us
 		} else {
 			f.emit(p, &frame, data[used:used+size], text[used:used+size], origin)
 		}
-		if p.part = int64(origin.part); whole {
+		p.part = int64(origin.part)
+		if whole {
 			p.part = 0
 		}
 		used += size

@@ -104,7 +104,8 @@ func (m *eventBuilder) event(e *model.Event, raw []byte, text string, origin tex
 		if len(e.Message) != len(line) {
 			e.Message = dialect.Plain(e.Message) // JSON encodes colour escape codes as \u001b
 		}
-		if size = m.finish(e, raw, text, origin); e.Validate() == nil {
+		size = m.finish(e, raw, text, origin)
+		if e.Validate() == nil {
 			if m.parser.unknownTime && e.Time == 0 {
 				m.unknownTime++
 			}

@@ -29,7 +29,8 @@ func roleOf(key string) (what role, rank int) {
 	var lower [24]byte
 	upper := false
 	for i := range min(len(key), len(lower)) {
-		if lower[i] = key[i]; key[i] >= 'A' && key[i] <= 'Z' {
+		lower[i] = key[i]
+		if key[i] >= 'A' && key[i] <= 'Z' {
 			lower[i], upper = key[i]|0x20, true
 		}
 	}
@@ -109,7 +110,8 @@ func (c *lineParser) assign(r *jsonReader, e *model.Event, object string) {
 			if rank >= foldedRank {
 				continue // Windows and .NET count their levels in other ways
 			}
-			if rank += 2 * foldedRank; f.Name == "levelno" {
+			rank += 2 * foldedRank
+			if f.Name == "levelno" {
 				value = model.Int64(value.Int64() + 10) // Python's level numbers are 10 lower than Bunyan's
 			} else if f.Name == "severity_number" {
 				value = model.String(model.SeverityOfTelemetry(int(value.Int64())).String())

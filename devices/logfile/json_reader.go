@@ -167,12 +167,14 @@ func (r *jsonReader) number(key string) bool {
 	}
 	whole := true
 	if r.consume('.') {
-		if whole = false; !r.digits() {
+		whole = false
+		if !r.digits() {
 			return false
 		}
 	}
 	if r.consume('e') || r.consume('E') {
-		if whole = false; !r.consume('+') {
+		whole = false
+		if !r.consume('+') {
 			r.consume('-')
 		}
 		if !r.digits() {

@@ -78,7 +78,9 @@ func (p *preamble) next() bool {
 		return false
 	}
 	if f := p.parser.findTime(rest); f.length > 0 && !p.time {
-		p.event.Time, p.time, p.weak = f.at, true, f.weak
+		p.event.Time = f.at
+		p.time = true
+		p.weak = f.weak
 		p.commit(f.length)
 		p.afterStamp = p.end
 		return true
@@ -153,7 +155,9 @@ func (p *preamble) brackets(rest string, opening, closing byte) bool {
 	}
 
 	if f := p.parser.findTime(inner); f.length > 0 && !p.time {
-		p.event.Time, p.time, p.weak = f.at, true, f.weak
+		p.event.Time = f.at
+		p.time = true
+		p.weak = f.weak
 		p.afterTime(strings.TrimLeft(inner[f.length:], " :,-|"))
 		p.commit(end)
 		p.afterStamp = p.end

@@ -99,7 +99,9 @@ func (f *follower) record(ctx context.Context) error {
 	f.counts.storeErr.Store(nil)
 	f.counts.stored.Add(int64(len(f.batch)))
 	clear(f.batch)
-	f.batch, f.bytes, f.dirty = f.batch[:0], 0, false
+	f.batch = f.batch[:0]
+	f.bytes = 0
+	f.dirty = false
 	return nil
 }
 

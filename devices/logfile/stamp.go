@@ -200,7 +200,8 @@ func (r *stampReader) shortDate(c *lineParser) bool {
 func (r *stampReader) resolveOrder(c *lineParser, first, second, third int, separator byte) bool {
 	var ymd dialect.Date
 	if third < 100 {
-		ymd, third = dialect.Date{Year: 2000 + first, Month: second, Day: third}, 2000+third
+		ymd = dialect.Date{Year: 2000 + first, Month: second, Day: third}
+		third = 2000 + third
 	}
 	dmy := dialect.Date{Year: third, Month: second, Day: first}
 	mdy := dialect.Date{Year: third, Month: first, Day: second}
@@ -285,7 +286,8 @@ func (r *stampReader) clock() (ok bool) {
 	half := r.text[r.at:min(len(r.text), r.at+3)]
 	twelveHour := strings.EqualFold(half, " AM") || strings.EqualFold(half, " PM")
 	if twelveHour && r.day.hour <= 12 && r.wordEnds(r.at+3) {
-		if r.day.hour %= 12; half[1]|0x20 == 'p' {
+		r.day.hour %= 12
+		if half[1]|0x20 == 'p' {
 			r.day.hour += 12
 		}
 		r.at += 3

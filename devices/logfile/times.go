@@ -47,7 +47,8 @@ func (c *lineParser) instant(m minute, second int, nanoseconds int, utc bool) (t
 	if utc {
 		last, zone = &c.minutes[0], time.UTC
 	}
-	if m.unix = last.unix; m != *last {
+	m.unix = last.unix
+	if m != *last {
 		validYear := m.year >= firstYear && m.year <= lastYear
 		validDay := m.month >= 1 && m.month <= 12 && m.day >= 1
 		validTime := m.hour <= 23 && m.minute <= 59
@@ -123,7 +124,9 @@ func timeOfDay(text string) (hour, minute, second int, ok bool) {
 	if len(text) != 8 || text[2] != ':' || text[5] != ':' {
 		return 0, 0, 0, false
 	}
-	hour, minute, second = number(text[:2]), number(text[3:5]), number(text[6:])
+	hour = number(text[:2])
+	minute = number(text[3:5])
+	second = number(text[6:])
 	return hour, minute, second, hour >= 0 && minute >= 0 && second >= 0
 }
 

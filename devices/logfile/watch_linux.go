@@ -40,7 +40,8 @@ func watch(ctx context.Context, folder string, wanted func(name string) bool, ch
 			if overflow := mask&unix.IN_Q_OVERFLOW != 0; !overflow && !wanted(name) {
 				continue
 			}
-			if any = true; mask&unix.IN_MODIFY == 0 {
+			any = true
+			if mask&unix.IN_MODIFY == 0 {
 				found = changeNames
 			}
 		}

@@ -58,7 +58,8 @@ func (r *stampReader) zone(local *time.Location) (z zone) {
 		return zone{}
 	}
 	r.at += n
-	if start = r.at; r.oneOf(" ") == 0 || r.abbreviation() == "" {
+	start = r.at
+	if r.oneOf(" ") == 0 || r.abbreviation() == "" {
 		r.at = start
 	}
 	return zone{offset: ahead, numeric: true}
@@ -151,7 +152,8 @@ func (c *lineParser) parseLayout(layout, text string) (model.Time, bool) {
 		z = zone{offset: ahead, numeric: true}
 	case strings.Contains(layout, "MST"):
 		t = t.UTC() // for GMT+3, Go invents a zone but leaves the clock reading in UTC
-		if z.offset, _ = dialect.CutOffset(strings.TrimPrefix(name, "GMT")); strings.ContainsAny(name, "+-") {
+		z.offset, _ = dialect.CutOffset(strings.TrimPrefix(name, "GMT"))
+		if strings.ContainsAny(name, "+-") {
 			z.numeric = true
 		} else {
 			z.name = name

@@ -130,7 +130,8 @@ func (d *device) collect(s *span, data []byte, now model.Time, found [][]devices
 		}
 		if data != nil {
 			value, quality, err := p.value(s, data)
-			if u.Value, u.Quality = value, quality; err != nil {
+			u.Value, u.Quality = value, quality
+			if err != nil {
 				u.Value, u.Quality = model.Value{}, model.Quality{Level: model.Bad, Reason: model.ReasonRange}
 			}
 		}

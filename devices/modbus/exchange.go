@@ -195,7 +195,9 @@ func (c *client) rtuReader(request []byte) func() ([]byte, error) {
 	skipEcho := l.echoes || !write // a write's response can equal its request, but a read's response cannot
 	return func() ([]byte, error) {
 		if rest, echoed := bytes.CutPrefix(l.received, request); echoed && skipEcho {
-			l.received, l.echoes, skipEcho = rest, true, false
+			l.received = rest
+			l.echoes = true
+			skipEcho = false
 		}
 		answer, end := findRTU(l.received, request, c.anyUnit)
 		l.received = l.received[max(end, len(l.received)-4*maxPDU):]

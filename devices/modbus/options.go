@@ -67,7 +67,8 @@ func parseOptions(s devices.Settings) (options, error) {
 }
 
 func parseEndpoint(s devices.Settings) (endpoint, error) {
-	framing, device := strings.ToLower(s["framing"].Text()), s["serial_device"].Text()
+	framing := strings.ToLower(s["framing"].Text())
+	device := s["serial_device"].Text()
 	mode, known := parseSerialMode(s["serial_parameters"].Text())
 	switch address := s["address"].Text(); {
 	case framing != "tcp" && framing != "rtu":

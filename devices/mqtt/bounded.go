@@ -68,7 +68,8 @@ func (b *bounded) nextPacket() error {
 	case err != nil:
 		return err
 	case length <= b.limit:
-		b.head, b.left = binary.AppendUvarint([]byte{first}, length), int(length)
+		b.head = binary.AppendUvarint([]byte{first}, length)
+		b.left = int(length)
 		return nil
 	case first>>4 != publish || length > maxLength:
 		return model.Errorf(model.KindInvalid, "the broker sends a packet that is longer than %d bytes", b.limit)

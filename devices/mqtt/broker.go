@@ -247,7 +247,8 @@ func (b *broker) connect(ctx context.Context, will *outgoing, handle func(messag
 		case first == nil:
 			first = explain(ctx, fmt.Sprintf("MQTT %s handshake", versionNames[version]), err)
 		}
-		if b.versions = append(b.versions[1:], version); ctx.Err() != nil {
+		b.versions = append(b.versions[1:], version)
+		if ctx.Err() != nil {
 			break
 		}
 	}

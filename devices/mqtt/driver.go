@@ -129,7 +129,8 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	limit := s["max_topics"].Int64()
 	made.view, made.shape, err = d.viewOf(s, int(limit))
 	if _, ok := made.view.(*sparkplug); ok {
-		b.hostID, b.maxPayload = s["host_id"].Text(), maxSparkplugPayload
+		b.hostID = s["host_id"].Text()
+		b.maxPayload = maxSparkplugPayload
 	}
 	if v, ok := made.view.(*profiled); ok {
 		made.FixedChecks = v.checks

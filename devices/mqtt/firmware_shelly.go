@@ -160,7 +160,8 @@ func shellyOf(levels []string) (shelly, bool) {
 	if n < 1 {
 		return shelly{}, false
 	}
-	prefix, last := strings.Join(levels[:n], "/"), levels[n+1]
+	prefix := strings.Join(levels[:n], "/")
+	last := levels[n+1]
 	if levels[n] == "status" {
 		return shelly{prefix, last}, last == "sys" || strings.HasSuffix(withoutNumber(last), ":")
 	}

@@ -38,7 +38,8 @@ func (d *discovered) markUnconfirmed(m *message) {
 
 	rest := d.batch[:0]
 	for _, u := range d.batch {
-		field, last := d.pointerOf(u.Variable), d.last[u.Variable]
+		field := d.pointerOf(u.Variable)
+		last := d.last[u.Variable]
 		isSame := last.Value.Equal(u.Value)
 		hasChanged := !isSame && last.Source != 0
 		isNewReception := hasChanged && slices.Contains(receptionFields, field)

@@ -140,7 +140,8 @@ func (g *Gateway) clientOutage(from *Sender, why string) *outage {
 		first := slices.MinFunc(own, func(a, b *member) int {
 			return cmp.Or(len(a.names)-len(b.names), slices.Compare(a.names, b.names))
 		})
-		if o.scope = first.names; isEdge(first) {
+		o.scope = first.names
+		if isEdge(first) {
 			o.scope = first.names[:2] // the edge node has a status of its own
 		}
 		o.label = fmt.Sprintf("client %.64s", from.clientID)

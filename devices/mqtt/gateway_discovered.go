@@ -61,7 +61,8 @@ func (d *discovered) restore(stored *model.Schema) {
 	d.variables = []model.Variable{clientOnline}
 	d.index = map[string]int{}
 	if stored.Kind == KindDiscovered {
-		d.variables, d.bound = slices.Clone(stored.Variables), len(stored.Variables)
+		d.variables = slices.Clone(stored.Variables)
+		d.bound = len(stored.Variables)
 		d.stored = stored.Variables
 	}
 	d.last = make([]devices.Update, len(d.variables))
@@ -151,7 +152,8 @@ func (d *discovered) publish(m *message, when mapping.When) (result outcome) {
 		last := &d.last[u.Variable]
 		if when.Timed {
 			r := when.Advance(d.to, last, u, d.expire, m.at)
-			if readings = append(readings, r); r.Standing == devices.Superseded {
+			readings = append(readings, r)
+			if r.Standing == devices.Superseded {
 				continue
 			}
 		} else {

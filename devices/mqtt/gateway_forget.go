@@ -72,7 +72,8 @@ func (g *Gateway) prune(b *branch, key string) (used bool, err error) {
 	for segment, next := range b.below {
 		nextKey := strings.TrimPrefix(key+"/"+segment, "/")
 		used, failed := g.prune(next, nextKey)
-		if err = errors.Join(err, failed); !used {
+		err = errors.Join(err, failed)
+		if !used {
 			delete(b.below, segment)
 			delete(g.unsettled, nextKey)
 		}

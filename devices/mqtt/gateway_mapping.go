@@ -198,7 +198,9 @@ func sparkplugPlace(levels []string) Place {
 		state := len(levels) == 3 && levels[1] == "STATE"
 		return Place{Segments: []string{sparkplugFolder}, Need: model.RightConfigure, Public: state}
 	}
-	group, verb, edge := levels[1], levels[2], levels[3]
+	group := levels[1]
+	verb := levels[2]
+	edge := levels[3]
 	p := Place{Segments: segmentsOf(sparkplugFolder, []string{group, edge}), Need: model.RightConfigure}
 	if len(levels) == 4 {
 		p.Segments = append(p.Segments, nodeSegment)

@@ -95,7 +95,8 @@ func (s *outages) advance(now time.Time) (statuses map[string]scopeStatus, overs
 		sum := scopeStatus{scope: list[0].scope}
 		for _, o := range list {
 			if !o.down && !now.Before(o.due) && !s.isConsequence(o) {
-				if o.down = true; o.sleeps {
+				o.down = true
+				if o.sleeps {
 					overslept = append(overslept, o.members...)
 				}
 			}

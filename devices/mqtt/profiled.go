@@ -129,7 +129,8 @@ func (v *profiled) readerOf(topic string) (reader *point) {
 		if _, fits := p.topic.match(topic); !fits {
 			continue
 		}
-		if reader = p; p.stamp != nil {
+		reader = p
+		if p.stamp != nil {
 			break
 		}
 	}

@@ -37,7 +37,8 @@ func (p *point) write(value model.Value, row string, latest func() (devices.Upda
 	if err != nil {
 		return setCommand{}, err
 	}
-	levels, names := strings.Split(p.keys.Set, "/"), strings.Split(row, "/")
+	levels := strings.Split(p.keys.Set, "/")
+	names := strings.Split(row, "/")
 	for i, level := range levels {
 		if p.topic.placeholderCount > 0 && len(placeholders(level)) > 0 && len(names) > 0 {
 			levels[i], names = names[0], names[1:]
@@ -80,7 +81,8 @@ func (v *profiled) mark(q model.Quality) {
 	v.last = marked(v.last, q)
 	v.to.Publish(slices.DeleteFunc(slices.Clone(v.last), func(u devices.Update) bool { return u.Source == 0 }))
 	for _, r := range v.rows {
-		if r.last = marked(r.last, q); r.to != nil {
+		r.last = marked(r.last, q)
+		if r.to != nil {
 			r.publish(r.last)
 		}
 	}

@@ -20,7 +20,8 @@ func (p *point) read(b *batch, to devices.Publisher, c *mapping.Content, variabl
 		quality = quality.Worse(model.QualityNoReply)
 	}
 	u := devices.Update{Variable: variable, Source: m.at, Value: value, Quality: quality}
-	when, err := mapping.When{At: m.at, Present: m.retained, Origin: m.origin}, error(nil)
+	when := mapping.When{At: m.at, Present: m.retained, Origin: m.origin}
+	err := error(nil)
 	if p.stamp != nil && c.IsJSON() {
 		when, err = when.In(c, p.stamp, m.at)
 	}
@@ -51,7 +52,8 @@ func (p *point) read(b *batch, to devices.Publisher, c *mapping.Content, variabl
 	default:
 		*last = r.Update
 	}
-	if b.readings = append(b.readings, r); r.Standing != devices.Superseded {
+	b.readings = append(b.readings, r)
+	if r.Standing != devices.Superseded {
 		b.live = append(b.live, *last)
 		if m.confirms(last) {
 			*reports++

@@ -48,7 +48,8 @@ func (g *Gateway) KnownLocks() (known KnownLocks, mayDiffer bool) {
 			continue
 		}
 		encoded, _ := json.Marshal(target) // it has only strings
-		if size += len(encoded) + len(","); size > maxKnownLocksBytes {
+		size += len(encoded) + len(",")
+		if size > maxKnownLocksBytes {
 			known.Incomplete = true
 			break
 		}

@@ -35,7 +35,8 @@ func (b *broker) connect3(ctx context.Context, conn *bounded, will *outgoing, ha
 	connect.CleanSession = true
 	connect.Keepalive = keepAlive
 	connect.Username, connect.UsernameFlag = b.user, b.user != "" || b.password != "" // no password without a user in MQTT 3
-	connect.Password, connect.PasswordFlag = []byte(b.password), b.password != ""
+	connect.Password = []byte(b.password)
+	connect.PasswordFlag = b.password != ""
 	if will != nil {
 		connect.WillFlag = true
 		connect.WillTopic = will.topic
@@ -96,7 +97,8 @@ func (s *session3) read(handle func(message)) error {
 func (s *session3) acknowledgement(id uint16) func() {
 	return func() {
 		ack := packets.NewControlPacket(packets.Puback).(*packets.PubackPacket)
-		if ack.MessageID = id; s.write(ack) != nil {
+		ack.MessageID = id
+		if s.write(ack) != nil {
 			_ = s.conn.Close() // so that reading ends
 		}
 	}
@@ -156,7 +158,8 @@ func (s *session3) request(ctx context.Context, packet packets.ControlPacket, id
 func (s *session3) subscribe(ctx context.Context, filters []string) ([]byte, error) {
 	p := packets.NewControlPacket(packets.Subscribe).(*packets.SubscribePacket)
 	for _, f := range filters {
-		p.Topics, p.Qoss = append(p.Topics, f), append(p.Qoss, 1)
+		p.Topics = append(p.Topics, f)
+		p.Qoss = append(p.Qoss, 1)
 	}
 	answer, err := s.request(ctx, p, &p.MessageID)
 	if ack, isAck := answer.(*packets.SubackPacket); isAck {

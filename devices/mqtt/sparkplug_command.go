@@ -95,7 +95,9 @@ func (u *unit) command(b *birthMetric, value model.Value, synced bool) (metric, 
 	m.name = b.local
 	ownsAlias := synced && b.hasAlias && u.root.byAlias[b.alias] == b
 	if ownsAlias && b.name != metricRebirth {
-		m.name, m.alias, m.hasAlias = "", b.alias, true
+		m.name = ""
+		m.alias = b.alias
+		m.hasAlias = true
 	}
 	return m, err
 }
@@ -109,7 +111,8 @@ func (b *birthMetric) encode(value model.Value) (metric, error) {
 	}
 	switch value.Type() {
 	case model.TypeBool:
-		if m.kind = kindBool; b.kind == kindInt || b.kind == kindLong {
+		m.kind = kindBool
+		if b.kind == kindInt || b.kind == kindLong {
 			m.kind = b.kind
 		}
 		if value.Bool() {

@@ -47,7 +47,8 @@ func parsePattern(text string) (pattern, error) {
 	p := pattern{}
 	for level := range strings.SplitSeq(text, "/") {
 		if strings.HasPrefix(level, "{") && strings.HasSuffix(level, "}") {
-			p.levels, p.placeholderCount = append(p.levels, "+"), p.placeholderCount+1
+			p.levels = append(p.levels, "+")
+			p.placeholderCount = p.placeholderCount + 1
 			continue
 		}
 		p.levels = append(p.levels, level)

@@ -120,7 +120,8 @@ func (l *level) stale(above devices.Publisher) {
 func marked(readings []devices.Update, q model.Quality) []devices.Update {
 	list := make([]devices.Update, len(readings))
 	for i, u := range readings {
-		if list[i] = u; u.Quality.Level < q.Level {
+		list[i] = u
+		if u.Quality.Level < q.Level {
 			list[i].Quality = q
 		}
 	}
@@ -193,7 +194,8 @@ func (l *level) place(above devices.Publisher) (devices.Publisher, error) {
 	first := l.segment == ""
 	l.segment = l.namedBy.Segment(l.name)
 	to, err := l.child(above)
-	if l.to = to; err == nil && first {
+	l.to = to
+	if err == nil && first {
 		l.namer.Restore(to)
 	}
 	return to, err

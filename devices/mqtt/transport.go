@@ -92,7 +92,8 @@ func (b *broker) dial(ctx context.Context, version byte) (*bounded, error) {
 // upgrade starts a WebSocket on a connection that is already secured.
 func (b *broker) upgrade(ctx context.Context, conn net.Conn) (net.Conn, error) {
 	target := *b.url
-	if target.Scheme = "ws"; target.Path == "" {
+	target.Scheme = "ws"
+	if target.Path == "" {
 		target.Path = "/mqtt"
 	}
 	client := httpclient.New(httpclient.Config{

@@ -119,7 +119,9 @@ func (b *birthMetric) add(name string, m *metric) *birthMetric {
 
 // applyBirth publishes a birth's values.
 func (u *unit) applyBirth(p *payload, m *message, synced bool) (result outcome) {
-	u.online, u.awaited, u.onTime = true, time.Time{}, false
+	u.online = true
+	u.awaited = time.Time{}
+	u.onTime = false
 	at, r := m.at, u.newReport(p, m, synced)
 	u.onTime, r.onTime = r.onTime, false // a birth gives the current values, even if their timestamps are old
 	for _, page := range u.pages {
@@ -201,7 +203,8 @@ func (r *report) walk(parent *birthMetric, metrics []metric, outer stamp) {
 		if m.name == "" {
 			// After a sequence gap aliases cannot be trusted, since the missed message may have been a
 			// birth.
-			if b = parent.byAlias[m.alias]; !m.hasAlias || r.floor != model.QualityGood {
+			b = parent.byAlias[m.alias]
+			if !m.hasAlias || r.floor != model.QualityGood {
 				b = nil
 			}
 		}
@@ -268,7 +271,8 @@ func (r *report) update(b *birthMetric, m *metric, s stamp) {
 		r.unit.reports++
 		b.report = r.unit.reports
 	}
-	if *last = next; !r.seen[b] {
+	*last = next
+	if !r.seen[b] {
 		r.seen[b], r.changed = true, append(r.changed, b)
 	}
 }
@@ -286,7 +290,8 @@ func (r *report) addToHistory(b *birthMetric, u devices.Update, historical bool)
 		r.result = r.message.refuse(err)
 		return
 	}
-	if u.Source = min(when.At, r.message.at); r.past == nil { // like the live value, which must stay the newest
+	u.Source = min(when.At, r.message.at)
+	if r.past == nil { // like the live value, which must stay the newest
 		r.past = map[*page][]devices.Reading{}
 	}
 	r.past[b.page] = append(r.past[b.page], devices.Reading{Update: u, Standing: devices.Superseded, Timed: true})
@@ -318,7 +323,8 @@ func (r *report) deliver(p *page, live []devices.Update) outcome {
 // mark lowers the quality of all values.
 func (u *unit) mark(q model.Quality) {
 	for _, page := range u.pages {
-		if page.last = marked(page.last, q); page.to != nil {
+		page.last = marked(page.last, q)
+		if page.to != nil {
 			page.to.Publish(page.last)
 		}
 	}
@@ -333,7 +339,8 @@ func (u *unit) markDead(at model.Time) {
 			continue
 		}
 		page.last = marked(page.last, model.QualityNoReply)
-		if page.last[unitOnline] = (devices.Update{Variable: unitOnline, Value: model.Bool(false), Source: at}); page.to != nil {
+		page.last[unitOnline] = (devices.Update{Variable: unitOnline, Value: model.Bool(false), Source: at})
+		if page.to != nil {
 			page.to.Publish(page.last)
 		}
 	}

@@ -97,7 +97,9 @@ func newPuller(conn *nats.Conn, group *jetstream.ConsumerInfo) (*puller, error) 
 func (p *puller) pull(ctx context.Context) ([]message, error) {
 	request := p.request
 	if p.oversized {
-		request.Batch, request.MaxBytes, p.oversized = 1, 0, false
+		request.Batch = 1
+		request.MaxBytes = 0
+		p.oversized = false
 	}
 	p.pulls++
 	reply := p.inbox + strconv.Itoa(p.pulls)

@@ -58,7 +58,8 @@ func destinationOf(t jetstream.SubjectTransformConfig) string {
 
 // overlap reports whether some subject matches both patterns.
 func overlap(first, second string) bool {
-	a, b := strings.Split(first, "."), strings.Split(second, ".")
+	a := strings.Split(first, ".")
+	b := strings.Split(second, ".")
 	for i := range min(len(a), len(b)) {
 		if a[i] == ">" || b[i] == ">" {
 			return true

@@ -35,7 +35,8 @@ func (s *session) checkRange(ctx context.Context, it *item, value model.Value, s
 		return nil
 	}
 
-	low, high := scaled(it.point, limits.Low), scaled(it.point, limits.High)
+	low := scaled(it.point, limits.Low)
+	high := scaled(it.point, limits.High)
 	if nearest := min(max(raw, limits.Low), limits.High); nearly(it.point, scaled(it.point, nearest), scaled(it.point, raw)) {
 		return nil
 	}

@@ -122,7 +122,8 @@ func (d *device) loadNumbering(ctx context.Context, from devices.Publisher) erro
 	if err != nil && model.KindOf(err) != model.KindUnsupported {
 		return err
 	}
-	if d.mark = mark; len(mark) == 0 {
+	d.mark = mark
+	if len(mark) == 0 {
 		return nil
 	}
 	return json.Unmarshal(mark, &d.numbering)

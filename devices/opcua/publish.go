@@ -140,7 +140,8 @@ func (m *monitor) rebuild(ctx context.Context, cause error) error {
 		return err
 	}
 	if len(unfit) == 0 && time.Since(m.rebuilt) < time.Minute {
-		if m.perPublish /= 10; m.perPublish == 0 {
+		m.perPublish /= 10
+		if m.perPublish == 0 {
 			return cause
 		}
 	}

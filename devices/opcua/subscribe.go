@@ -109,7 +109,8 @@ func (m *monitor) add(ctx context.Context, items []*item) error {
 		if err != nil {
 			return err
 		}
-		if items = items[n:]; len(surplus) > 0 {
+		items = items[n:]
+		if len(surplus) > 0 {
 			sub.full = true
 			items = slices.Concat(surplus, items)
 		}

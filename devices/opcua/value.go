@@ -62,7 +62,8 @@ func contentOf(v *ua.DataValue) any {
 // reading converts what the server reported for an item.
 func (it *item) reading(v *ua.DataValue) (model.Value, model.Quality, fault) {
 	refuse := func(f fault) (model.Value, model.Quality, fault) { return model.Value{}, qualityOf(f.status), f }
-	quality, reported := qualityOf(v.Status), fault{status: v.Status & codeMask}
+	quality := qualityOf(v.Status)
+	reported := fault{status: v.Status & codeMask}
 	switch {
 	case quality.Level == model.Bad:
 		return refuse(reported)

@@ -48,7 +48,8 @@ const momentary = time.Millisecond
 
 // publishChanges publishes data changes, and adds them to a delivery.
 func (m *monitor) publishChanges(changes []*ua.MonitoredItemNotification, sent, now time.Time, delivery *devices.Delivery) {
-	readings, latest := map[devices.Publisher][]devices.Reading{}, map[*item]int{}
+	readings := map[devices.Publisher][]devices.Reading{}
+	latest := map[*item]int{}
 	origin := &devices.Origin{}
 	for _, change := range changes {
 		it := m.monitored[change.ClientHandle]

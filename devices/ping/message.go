@@ -119,7 +119,8 @@ func readQuote(ipv6 bool, b []byte) (target netip.Addr, request []byte, ok bool)
 		if len(b) < header6 || b[0]>>4 != 6 || b[6] != icmp6 {
 			return netip.Addr{}, nil, false
 		}
-		target, b = netip.AddrFrom16([16]byte(b[24:40])), b[header6:]
+		target = netip.AddrFrom16([16]byte(b[24:40]))
+		b = b[header6:]
 	} else {
 		if len(b) < header4 || b[0]>>4 != 4 || b[9] != icmp4 {
 			return netip.Addr{}, nil, false
@@ -128,7 +129,8 @@ func readQuote(ipv6 bool, b []byte) (target netip.Addr, request []byte, ok bool)
 		if headerLength < header4 || len(b) < headerLength {
 			return netip.Addr{}, nil, false
 		}
-		target, b = netip.AddrFrom4([4]byte(b[16:20])), b[headerLength:]
+		target = netip.AddrFrom4([4]byte(b[16:20]))
+		b = b[headerLength:]
 	}
 	if len(b) < echoHeader || b[0] != want || b[1] != 0 {
 		return netip.Addr{}, nil, false

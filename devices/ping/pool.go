@@ -211,7 +211,8 @@ func (p *pool) dispatch(ipv6 bool, id uint16, in packet) {
 	m, ok := message{}, false
 	switch {
 	case in.report != "" && len(in.data) >= echoHeader:
-		m, ok = message{echo: readEcho(in.data), target: in.from, reason: in.report}, true
+		m = message{echo: readEcho(in.data), target: in.from, reason: in.report}
+		ok = true
 		in.from = in.reporter
 	case in.report == "":
 		m, ok = decode(ipv6, in.data)
@@ -251,7 +252,9 @@ func (o *probe) record(m message, in packet) {
 		r.counters.late++
 		return
 	default: // a reply, which overrides an earlier ICMP error
-		o.done, o.answered, o.hops = true, true, in.hops
+		o.done = true
+		o.answered = true
+		o.hops = in.hops
 		o.rtt = max(0, in.at.Sub(o.sent))
 	}
 	select {

@@ -138,7 +138,9 @@ func (r *round) computeStats(p *pool) stats {
 			s.minRTT = o.rtt
 		}
 		s.received++
-		s.last, s.maxRTT, s.hops = o.rtt, max(s.maxRTT, o.rtt), o.hops
+		s.last = o.rtt
+		s.maxRTT = max(s.maxRTT, o.rtt)
+		s.hops = o.hops
 		sum += o.rtt
 		if before != nil {
 			differences += (o.rtt - before.rtt).Abs()

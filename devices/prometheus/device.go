@@ -107,7 +107,8 @@ func (d *device) publishScrape(ctx context.Context, publish devices.Publisher, a
 		if err != nil {
 			return nil, 0, err
 		}
-		keep, leftOut = append(keep, folders...), leftOut+more
+		keep = append(keep, folders...)
+		leftOut = leftOut + more
 	}
 	publish.Keep(keep)
 	d.remember(all)

@@ -29,7 +29,8 @@ type measurement struct {
 // split separates the body into its layout, which it returns, and b.values. It gives up on anything
 // unusual, which is left to the parser to accept or refuse.
 func (b *buffers) split() layout {
-	b.text, b.values = slices.Grow(b.text[:0], b.body.Len()+1), b.values[:0]
+	b.text = slices.Grow(b.text[:0], b.body.Len()+1)
+	b.values = b.values[:0]
 	for line := range bytes.Lines(bytes.TrimPrefix(b.body.Bytes(), []byte(byteOrderMark))) {
 		if line = trimLine(line); len(line) > 0 && line[0] != '#' {
 			end := endOfSeries(line)

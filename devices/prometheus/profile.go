@@ -289,7 +289,8 @@ func (r *round) table(publish devices.Publisher, t *tablePlan, placed *shownRows
 			}
 		}
 		if placed.shows(t, row, list, r.now) {
-			rows, readings = append(rows, row), append(readings, list)
+			rows = append(rows, row)
+			readings = append(readings, list)
 		}
 	}
 	to, err := placed.Place(publish, rows)

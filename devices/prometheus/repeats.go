@@ -35,7 +35,8 @@ func (r repeats) advance(positions []position) (found bool) {
 func (f *shownFamily) publishEarlier(entry *shownSeries, values []measurement, now model.Time) (inOrder int) {
 	first := entry.positions()
 	for next := slices.Clone(first); f.repeats.advance(next); {
-		at, nextAt := cmp.Or(values[entry.from.at].at, now), values[next[0]].at
+		at := cmp.Or(values[entry.from.at].at, now)
+		nextAt := values[next[0]].at
 		mixed := slices.ContainsFunc(next, func(p position) bool { return values[p].at != nextAt })
 		if nextAt <= at || mixed {
 			continue

@@ -77,7 +77,8 @@ func (e *seriesView) place(ctx context.Context, publish devices.Publisher, all *
 		}
 		list := f.series[:min(len(f.series), capacity)]
 		left.add(f, f.series[len(list):])
-		if capacity -= len(list); len(list) == 0 {
+		capacity -= len(list)
+		if len(list) == 0 {
 			continue
 		}
 		if err := ctx.Err(); err != nil {

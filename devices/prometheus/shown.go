@@ -200,7 +200,8 @@ func (s *series) namedSteps(shape metricShape) (steps []position, names []string
 			name = devices.StepVariable(label, strconv.FormatFloat(entry.bound, 'g', -1, 64))
 		}
 		if entry.label != "" && !slices.Contains(names, name) {
-			steps, names = append(steps, entry.from), append(names, name)
+			steps = append(steps, entry.from)
+			names = append(names, name)
 		}
 	}
 	return steps, names

@@ -123,7 +123,8 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 }
 
 func (d Driver) open(s devices.Settings) (*device, error) {
-	stale, offline := s["stale_after"].Duration(), s["offline_after"].Duration()
+	stale := s["stale_after"].Duration()
+	offline := s["offline_after"].Duration()
 	if stale < time.Second {
 		return nil, devices.BadSetting("stale_after", "%s is less than 1s", stale)
 	}

@@ -131,7 +131,8 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 			return nil // ctx was cancelled, which is the normal way to stop
 		}
 		d.points.publish(children[group], next, count)
-		if next += count; next == o.points {
+		next += count
+		if next == o.points {
 			next = 0
 		}
 	}

@@ -56,7 +56,8 @@ func parse(s devices.Settings) (options, error) {
 		mode: s["mode"].Text(), step: s["step"].Float64(), period: s["period"].Duration(), seed: s["seed"].Int64(),
 		rate: s["rate"].Int64(), hang: s["hang"].Bool(), failRatio: s["fail_ratio"].Float64(),
 	}
-	points, size := s["points"].Int64(), s["group_size"].Int64()
+	points := s["points"].Int64()
+	size := s["group_size"].Int64()
 	switch {
 	case o.mode != modeCounter && o.mode != modeSine && o.mode != modeRandom:
 		return o, devices.BadSetting("mode", "%q is not a mode: use counter, sine or random", o.mode)
@@ -197,7 +198,8 @@ func (p *points) children(publish devices.Publisher) ([]devices.Publisher, error
 
 func (p *points) makeChildren(publish devices.Publisher) ([]devices.Publisher, error) {
 	groups := (p.options.points + p.options.groupSize - 1) / p.options.groupSize
-	children, segments := make([]devices.Publisher, groups), make([]string, groups)
+	children := make([]devices.Publisher, groups)
+	segments := make([]string, groups)
 	for g := range groups {
 		segments[g] = fmt.Sprintf("group-%03d", g)
 		first := g * p.options.groupSize

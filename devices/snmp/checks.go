@@ -36,10 +36,13 @@ func (pl *plan) gatherChecks() {
 			continue
 		}
 		c := candidate{DeviceCheck: *s.check, source: i, table: s.table, value: *s.value}
-		c.Added, c.separate = s.profile.Adds(s.check), s.separate
+		c.Added = s.profile.Adds(s.check)
+		c.separate = s.separate
 		if s.table == nil && !shown(s.value.point) {
 			whole := summaryCheck(s.variable)
-			c.Variable, c.Where, c.summary = whole.Variable, "", true
+			c.Variable = whole.Variable
+			c.Where = ""
+			c.summary = true
 			if s.variable != healthTemperature {
 				c.Warning, c.Critical = whole.Warning, whole.Critical
 			}
@@ -160,10 +163,13 @@ func (d *device) selectChecks(p *plan) (valued bool) {
 	outcomes := make([]bool, len(p.candidates), len(w.outcomes)+len(p.candidates)+1)
 	covered, faulty := map[string]bool{}, map[string]bool{}
 	for i := range p.candidates {
-		c, s, fault := &p.candidates[i], &w.states[i], false
+		c := &p.candidates[i]
+		s := &w.states[i]
+		fault := false
 		if c.source >= 0 {
 			t := &d.tallies[c.source]
-			s.hasValue, fault = s.hasValue || t.count > 0, t.levels != nil && t.worst > 0
+			s.hasValue = s.hasValue || t.count > 0
+			fault = t.levels != nil && t.worst > 0
 			outcomes = t.pointClauses(outcomes, points)
 		}
 		s.recordFault(fault, faulty[c.Name])
@@ -241,7 +247,8 @@ func (d *device) listChecks(p *plan, applies []bool, points getter) []profiles.D
 // extends that one instead, because only the first of two such checks would count.
 func appendOrMerge(list []profiles.DeviceCheck, c profiles.DeviceCheck) []profiles.DeviceCheck {
 	for i, earlier := range list {
-		if earlier.Where, earlier.Fallback = c.Where, c.Fallback; earlier == c && c.Where != "" && list[i].Where != "" {
+		earlier.Where, earlier.Fallback = c.Where, c.Fallback
+		if earlier == c && c.Where != "" && list[i].Where != "" {
 			list[i].Where = profiles.Any(list[i].Where, c.Where)
 			return list
 		}

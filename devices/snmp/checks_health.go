@@ -53,7 +53,8 @@ func stateLevels(c *profiles.DeviceCheck, declared *profiles.Point, keys *source
 		if level := []*profiles.Level{nil, &c.Warning, &c.Critical}[i]; level != nil {
 			level.When = profiles.All(append(earlier, is)...) // the first pattern that matches counts
 		}
-		earlier, known = append(earlier, "!"+is), append(known, is)
+		earlier = append(earlier, "!"+is)
+		known = append(known, is)
 	}
 	c.OKWhen(profiles.Any(known...))
 }

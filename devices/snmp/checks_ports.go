@@ -47,7 +47,8 @@ func portChecks() []profiles.DeviceCheck {
 		return c
 	}
 	flapping := port("port-flapping", "recent_changes")
-	flapping.Window, flapping.Unless = flapWindow, "value > 0 && "+guestPort
+	flapping.Window = flapWindow
+	flapping.Unless = "value > 0 && " + guestPort
 
 	down := port("port-down", "oper_status")
 	down.Where = profiles.All("!("+guestPort+")", profiles.Any(physicalPort, aggregate))
@@ -66,7 +67,8 @@ func portChecks() []profiles.DeviceCheck {
 	faulty.Measure = packetShare("error", 0.1)
 
 	dropping := port("port-discards", "out_discard_rate")
-	dropping.Measure, dropping.Steady = packetShare("discard", 10), true
+	dropping.Measure = packetShare("discard", 10)
+	dropping.Steady = true
 
 	// The speeds of radio and DSL links vary by nature. A port that is down reports any speed.
 	slow := port("port-speed", "speed")

@@ -112,7 +112,8 @@ func (m *match) fits(id identity) (score, bool) {
 	for _, o := range m.objectIDs {
 		device := oid("." + id.objectID)
 		if _, below := device.below(o); below || device == o {
-			got.objectID, named = max(got.objectID, len(arcs(string(o)))), true
+			got.objectID = max(got.objectID, len(arcs(string(o))))
+			named = true
 		}
 	}
 	for _, d := range m.descriptions {
@@ -175,7 +176,8 @@ func (d *device) detectProfiles(ctx context.Context) error {
 	d.objectID = id.objectID
 	d.catalog = catalog
 	d.detectionIncomplete = !sure
-	d.restarted, d.detectedEarly = false, uptime > 0 && uptime < settledAfter
+	d.restarted = false
+	d.detectedEarly = uptime > 0 && uptime < settledAfter
 	if before != nil && slices.Equal(made.parts, before.parts) && slices.Equal(made.problems, before.problems) {
 		return nil
 	}

@@ -43,7 +43,9 @@ func (p *point) convert(r reading) (model.Value, model.Quality) {
 	case !r.present():
 		return model.Value{}, qualityUnsupported
 	}
-	v, q, ok := model.Value{}, model.QualityGood, false
+	v := model.Value{}
+	q := model.QualityGood
+	ok := false
 	switch p.declared.Type {
 	case model.TypeString:
 		v, q, ok = p.text(r)
@@ -145,7 +147,8 @@ func (p *point) relative(r reading, cells []reading, points []point) (model.Valu
 	}
 	f *= other(p.times)
 	if p.percentOf >= 0 {
-		if f /= other(p.percentOf) / 100; math.IsNaN(f) || math.IsInf(f, 0) {
+		f /= other(p.percentOf) / 100
+		if math.IsNaN(f) || math.IsInf(f, 0) {
 			return model.Value{}, qualityUnsupported // the total is zero
 		}
 	}

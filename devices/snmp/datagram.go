@@ -27,7 +27,8 @@ func element(b []byte) (tag byte, content, rest []byte, ok bool) {
 	}
 	length, at := int(b[1]), 2
 	if length >= 0x80 {
-		if at += length - 0x80; at == 2 || at > min(len(b), 6) {
+		at += length - 0x80
+		if at == 2 || at > min(len(b), 6) {
 			return 0, nil, nil, false
 		}
 		length = 0

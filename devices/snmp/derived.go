@@ -128,7 +128,8 @@ func sensorLimit(entries map[string]reading, sensor string, limit int) reading {
 		if number, _ := value.signed(); !value.numeric() || number == thresholdNotInUse || !inUse[entries["2"+index].number] {
 			continue
 		}
-		severity, relation := entries["2"+index].number, entries["3"+index].number
+		severity := entries["2"+index].number
+		relation := entries["3"+index].number
 		sameDirection := relation >= 1 && relation <= relationAbove && (relation > relationBelow) == high
 		sameLevel := (severity == severityMinor) == warning
 		switch {

@@ -299,7 +299,8 @@ func (d *device) pointUpdates(p *plan, now *moment) []devices.Update {
 		} else {
 			u.Value, u.Quality = pt.convert(d.charset.decode(pt, r))
 		}
-		if d.current[i] = u; pt.variable >= 0 && !pt.onNameplate {
+		d.current[i] = u
+		if pt.variable >= 0 && !pt.onNameplate {
 			batch = append(batch, u)
 		}
 	}

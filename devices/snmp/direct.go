@@ -41,7 +41,8 @@ func (s *session) exchangeDirect(ctx context.Context, kind gosnmp.PDUType, list 
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		deadline, last := time.Now().Add(s.client.Timeout), false
+		deadline := time.Now().Add(s.client.Timeout)
+		last := false
 		if end, limited := ctx.Deadline(); limited && end.Before(deadline) {
 			deadline, last = end, true
 		}
@@ -91,7 +92,8 @@ func (t *target) appendRequest(b []byte, kind gosnmp.PDUType, id uint32, list []
 	pdu := len(b)
 	b = binary.BigEndian.AppendUint32(append(b, tagInteger, 4), id)
 	for _, n := range [...]int{nonRepeaters, repetitions} { // at most maxRepetitions
-		if b = append(b, tagInteger, 1); n >= 0x80 {
+		b = append(b, tagInteger, 1)
+		if n >= 0x80 {
 			b = append(b[:len(b)-1], 2, 0)
 		}
 		b = append(b, byte(n))
@@ -177,7 +179,8 @@ func (r *decoded) decode(datagram []byte, b *buffers) bool {
 		if !ok || !named || !usualValue {
 			return false
 		}
-		r.readings, b.ends = append(r.readings, value), append(b.ends, len(b.names))
+		r.readings = append(r.readings, value)
+		b.ends = append(b.ends, len(b.names))
 	}
 
 	r.packet = gosnmp.SnmpPacket{PDUType: gosnmp.GetResponse, RequestID: binary.BigEndian.Uint32(id), Variables: r.packet.Variables[:0]}
@@ -249,7 +252,8 @@ func appendOID(text, content []byte) ([]byte, bool) {
 			arc = arc - 40*top
 			first = false
 		}
-		if text = append(text, '.'); arc < 10 {
+		text = append(text, '.')
+		if arc < 10 {
 			text = append(text, '0'+byte(arc))
 		} else {
 			text = strconv.AppendUint(text, arc, 10)

@@ -101,7 +101,8 @@ func (dr Driver) withoutIncluded(chosen []*profiles.Profile) (list []*profiles.P
 	for _, p := range chosen {
 		if !slices.Contains(covered, p) {
 			parts, _ := withIncluded(p, dr.profileByName, nil) // opening the device reports what is wrong with it
-			list, covered = append(list, p), append(covered, parts...)
+			list = append(list, p)
+			covered = append(covered, parts...)
 		}
 	}
 	return list

@@ -24,7 +24,8 @@ type flaps struct {
 // device, starts the count again.
 func (f *flaps) add(batch []devices.Update, now *moment) []devices.Update {
 	oper, last := batch[ifColumns.oper], batch[ifColumns.lastChange]
-	at, up := model.TimeOf(now.wall), oper.Value.Text() == "up"
+	at := model.TimeOf(now.wall)
+	up := oper.Value.Text() == "up"
 	if oper.Quality != model.QualityGood {
 		return append(batch, devices.Update{Variable: ifColumns.changes, Quality: oper.Quality, Source: at})
 	}

@@ -165,7 +165,8 @@ func (src *source) checkLevels(s *profiles.Source, keys *sourceKeys, want model.
 		}
 		return pattern(s, key, text)
 	}
-	status, truth := keys.OK+keys.Warning+keys.Failed != "", keys.Yes+keys.No != ""
+	status := keys.OK+keys.Warning+keys.Failed != ""
+	truth := keys.Yes+keys.No != ""
 	src.ignore = optional("ignore", keys.Ignore)
 	switch {
 	case want == model.TypeString && status && !truth:

@@ -64,18 +64,21 @@ func (t *tableState) matchParts(d *device, to devices.Publisher) error {
 
 	// Give each part a unique label.
 	m := matching{before: before, now: now, interfaces: t.isInterfaces, hardware: d.isHardware(t), restarted: restarted}
-	names, taken := make(map[string]string, len(now)), make(map[string]bool, len(now))
+	names := make(map[string]string, len(now))
+	taken := make(map[string]bool, len(now))
 	for i, was := range m.match() {
 		p := &now[i]
 		suffix := " (" + p.index + ")"
 		// Keep an existing suffix: after a restart of the node, only it tells equal names apart.
-		if p.label = p.name; was != nil && was.label == was.name+suffix && was.label != p.name {
+		p.label = p.name
+		if was != nil && was.label == was.name+suffix && was.label != p.name {
 			p.label += suffix
 		}
 		for taken[p.label] {
 			p.label += suffix
 		}
-		if taken[p.label], p.row.label = true, p.label; was != nil {
+		taken[p.label], p.row.label = true, p.label
+		if was != nil {
 			names[was.label] = p.label
 		}
 		if was == nil || was.row != p.row {
@@ -87,7 +90,8 @@ func (t *tableState) matchParts(d *device, to devices.Publisher) error {
 	for _, p := range t.missing.parts {
 		names[p.label] = p.label
 	}
-	if t.parts, t.moved = now, true; t.children != nil {
+	t.parts, t.moved = now, true
+	if t.children != nil {
 		t.children.Rename(names)
 	}
 	return nil

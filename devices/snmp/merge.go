@@ -47,11 +47,13 @@ func (pl *plan) merge() {
 		h := healthVariables[variable].Variable
 		_, taken := merged.Point(h.Name) // a profile may have a point of this name and no health mapping
 		if !taken && slices.ContainsFunc(pl.sources, func(s *source) bool { return s.variable == variable }) {
-			pl.health, pl.schema.Variables = append(pl.health, variable), append(pl.schema.Variables, h)
+			pl.health = append(pl.health, variable)
+			pl.schema.Variables = append(pl.schema.Variables, h)
 		}
 	}
 	if _, taken := merged.Point(healthNote.Name); !taken {
-		pl.hasHealthNote, pl.schema.Variables = true, append(pl.schema.Variables, healthNote)
+		pl.hasHealthNote = true
+		pl.schema.Variables = append(pl.schema.Variables, healthNote)
 	}
 
 	pl.gatherChecks()

@@ -92,7 +92,8 @@ func (d *device) refreshNameplate(ctx context.Context, p *plan) error {
 	if err := d.session.get(ctx, p.plateObjects, answers); err != nil {
 		return err
 	}
-	if s.answers = answers; s.at.IsZero() {
+	s.answers = answers
+	if s.at.IsZero() {
 		s.at, s.epoch = now, d.epoch()
 	}
 	return nil

@@ -45,7 +45,8 @@ func (z *sizing) nextPoll() {
 	}
 	full := z.maxOIDs * bulkValuesPerObject
 	z.bulk = z.maxRepetitions > 0
-	if z.values = min(2*z.values, full); !z.timedOut {
+	z.values = min(2*z.values, full)
+	if !z.timedOut {
 		z.values = full
 	}
 	if z.pollsSinceRefusal > 4*z.delay {

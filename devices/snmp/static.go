@@ -68,7 +68,9 @@ func (s *staticCache) begin(e epoch, now time.Time) {
 	if s == nil {
 		return
 	}
-	if s.usable, s.reused = !s.at.IsZero() && e == s.epoch && now.Sub(s.at) < staticFor, false; !s.usable {
+	s.usable = !s.at.IsZero() && e == s.epoch && now.Sub(s.at) < staticFor
+	s.reused = false
+	if !s.usable {
 		s.at, s.epoch = time.Time{}, e
 	}
 }
@@ -145,7 +147,8 @@ func (t *tableState) cacheStatics(asked []int, flawed bool, now time.Time) {
 		s.asked[i] = true
 	}
 	for _, w := range t.rows {
-		if w.cached, w.cachedAt = w.cached[:0], 0; w.seenInPoll != t.polls {
+		w.cached, w.cachedAt = w.cached[:0], 0
+		if w.seenInPoll != t.polls {
 			continue
 		}
 		cells := t.cells(w)

@@ -66,7 +66,9 @@ func newTable(p *tablePlan, clock *clock, maxRows int) *tableState {
 func (t *tableState) read(ctx context.Context, d *device) (problems []string, err error) {
 	s := d.session
 	t.polls++
-	t.truncated, t.moved, t.badValues = false, false, 0
+	t.truncated = false
+	t.moved = false
+	t.badValues = 0
 	t.scratch.lines = 0
 
 	// The columns that define the rows are read before the others.
@@ -252,7 +254,8 @@ func (t *tableState) chooseSkippedColumns() {
 		t.requestAllColumns()
 		return
 	}
-	there, needed := make([]bool, len(t.columns)), make([]bool, len(t.columns))
+	there := make([]bool, len(t.columns))
+	needed := make([]bool, len(t.columns))
 	for _, w := range t.order {
 		cells := t.cells(w)
 		for i := range cells {

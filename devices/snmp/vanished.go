@@ -109,7 +109,8 @@ func (t *tableState) addVanished(d *device) {
 	now, there := d.session.now(), map[string]bool{}
 	for _, w := range t.rows {
 		if label, listed := t.listedAs(d, w); listed {
-			if there[strings.ToLower(label)] = true; t.expects(label) {
+			there[strings.ToLower(label)] = true
+			if t.expects(label) {
 				t.expected.seen[label] = now
 			}
 		}

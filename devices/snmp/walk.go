@@ -169,11 +169,13 @@ func (s *session) handleErrorStatus(w *walk, q *query, answer *gosnmp.SnmpPacket
 	namesColumn := at >= 0 && at < len(q.columns)
 	switch {
 	case answer.Error == gosnmp.TooBig:
-		if at = 0; s.size.tooBig(q.values(), q.rows > 0) {
+		at = 0
+		if s.size.tooBig(q.values(), q.rows > 0) {
 			return false
 		}
 	case !namesColumn || q.rows > 0 && !s.size.bulkSeen:
-		if at = 0; w.narrow(q) {
+		at = 0
+		if w.narrow(q) {
 			return false
 		}
 	}

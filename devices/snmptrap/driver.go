@@ -94,7 +94,8 @@ func checkListen(text string) error {
 func usersOf(s devices.Settings) (map[string][]*user, error) {
 	users := map[string][]*user{}
 	name := s["user"].Text()
-	auth, priv := s["auth_protocol"].Text(), s["priv_protocol"].Text()
+	auth := s["auth_protocol"].Text()
+	priv := s["priv_protocol"].Text()
 	if name != "" {
 		u, setting, problem := newUser(name, auth, s["auth_password"].Text(), priv, s["priv_password"].Text())
 		if problem != "" {

@@ -71,14 +71,16 @@ func (r *receiver) eventOf(n *notification, from origin) (e model.Event, ok bool
 // ports. If several have the same name, the first gets it. It stops at the limits of an event.
 func (r *receiver) addBareNames(e *model.Event, n *notification) {
 	count := min(len(n.varbinds), maxVariables)
-	first, room := len(e.Fields)-count, model.MaxEventBytes-e.Size()
+	first := len(e.Fields) - count
+	room := model.MaxEventBytes - e.Size()
 	for i := range count {
 		l, _ := r.names.label(n.varbinds[i].oid)
 		bare := model.Argument{Name: l.name, Value: e.Fields[first+i].Value}
 		if len(l.name) > maxLabelBytes || slices.ContainsFunc(e.Fields, func(f model.Argument) bool { return f.Name == l.name }) {
 			continue
 		}
-		if room -= (&model.Event{Fields: []model.Argument{bare}}).Size(); room < 0 || len(e.Fields) == model.MaxEventFields {
+		room -= (&model.Event{Fields: []model.Argument{bare}}).Size()
+		if room < 0 || len(e.Fields) == model.MaxEventFields {
 			return
 		}
 		e.Fields = append(e.Fields, bare)

@@ -95,7 +95,8 @@ func list(in fs.FS, folder string) (files []string, state uint64, err error) {
 		if err != nil || !info.Mode().IsRegular() {
 			return nil // deleted in the meantime, or not a regular file
 		}
-		if size += info.Size(); len(files) == maxFiles || size > maxFolder {
+		size += info.Size()
+		if len(files) == maxFiles || size > maxFolder {
 			return fmt.Errorf("there are more than %d files or %d MiB", maxFiles, maxFolder>>20)
 		}
 		files = append(files, name)

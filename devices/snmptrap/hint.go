@@ -37,7 +37,8 @@ func parseHint(hint string) (p hintSpec) {
 	p.length = length
 	p.form = hint[digits]
 	p.rest = hint[digits+1:]
-	if p.separator, p.rest = cutSeparator(p.rest); p.repeated {
+	p.separator, p.rest = cutSeparator(p.rest)
+	if p.repeated {
 		p.terminator, p.rest = cutSeparator(p.rest)
 	}
 	return p

@@ -101,7 +101,9 @@ func (s *v3Header) readV3Header(b []byte) error {
 	}
 
 	// The security parameters of the user-based model.
-	s.id, s.flags, s.scoped = uint32(id), flags[0], scoped
+	s.id = uint32(id)
+	s.flags = flags[0]
+	s.scoped = scoped
 	if parameters, _, ok = nextOf(tagSequence, parameters); !ok {
 		return errNoMessage
 	}

@@ -42,7 +42,8 @@ func (m *MIBs) current() *library {
 		if l := m.folder.reload(context.Background()); l != nil {
 			m.library = l
 		}
-		if m.checkedAt = time.Now(); m.reported == nil {
+		m.checkedAt = time.Now()
+		if m.reported == nil {
 			m.reported = m.library
 		}
 	}

@@ -57,7 +57,8 @@ func (d *device) limitAge(p *profiles.Point, before map[*profiles.Point]age, tex
 	last, known := before[p]
 	if known && at > last.at {
 		if limit := last.seconds + time.Duration(at-last.at).Seconds(); seconds > limit {
-			seconds, text = limit, strconv.FormatFloat(math.Ceil(limit), 'f', -1, 64)
+			seconds = limit
+			text = strconv.FormatFloat(math.Ceil(limit), 'f', -1, 64)
 		}
 	}
 	d.ages[p] = age{seconds, at}
@@ -123,10 +124,12 @@ func (d *device) runAll(ctx context.Context) (results map[string]*result, connec
 		return nil, 0, err
 	}
 	defer func() { s.close() }()
-	results, connectTime = map[string]*result{}, time.Since(began)
+	results = map[string]*result{}
+	connectTime = time.Since(began)
 	for _, name := range d.plan.used {
 		r, usable := d.run(ctx, s, name)
-		if results[name] = r; usable {
+		results[name] = r
+		if usable {
 			devices.PaceOf(ctx).Answered()
 			continue
 		}

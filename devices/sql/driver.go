@@ -143,7 +143,8 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 }
 
 func (d Driver) profileOf(s devices.Settings, eng *engine) (*profiles.Profile, error) {
-	name, text := s[devices.SettingProfile].Text(), s["queries"].Text()
+	name := s[devices.SettingProfile].Text()
+	text := s["queries"].Text()
 	switch {
 	case text == "":
 		return mapping.Find(d.Profiles, Kind, cmp.Or(name, eng.name))

@@ -69,7 +69,8 @@ func (w *mysqlWire) next() ([]byte, error) {
 		return nil, err
 	}
 	size := int(packet[0]) | int(packet[1])<<8 | int(packet[2])<<16
-	switch w.received += headerBytes + size; {
+	w.received += headerBytes + size
+	switch {
 	case size == 0 || !w.greeted && packet[3] != 0:
 		return nil, errors.New("the reply is not of MySQL's protocol")
 	case w.received > maxReply:

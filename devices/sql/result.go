@@ -26,7 +26,8 @@ var errTooLarge = fmt.Errorf("the reply is larger than %d MiB", maxReply>>20)
 // add appends a row, unless that exceeds a limit.
 func (r *result) add(row []*string) error {
 	for _, text := range row {
-		if r.size += 8; text != nil {
+		r.size += 8
+		if text != nil {
 			*text = strings.ToValidUTF8(*text, "\uFFFD")
 			r.size += len(*text)
 		}

@@ -155,7 +155,8 @@ func zoneOf(name string) (*time.Location, error) {
 // tlsConfig returns the TLS configuration: RFC 5425, with TLS 1.2 or later.
 func (d Driver) tlsConfig(s devices.Settings) (*tls.Config, error) {
 	c := &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: d.Certificate, SessionTicketsDisabled: true}
-	certificate, key := s["certificate"].Text(), s["key"].Text()
+	certificate := s["certificate"].Text()
+	key := s["key"].Text()
 	switch {
 	case certificate == "" && key != "":
 		return nil, devices.BadSetting("certificate", "there is a key, and no certificate for it")
@@ -174,7 +175,8 @@ func (d Driver) tlsConfig(s devices.Settings) (*tls.Config, error) {
 		return nil, err
 	}
 	if authorities != nil {
-		c.ClientCAs, c.ClientAuth = authorities, tls.RequireAndVerifyClientCert
+		c.ClientCAs = authorities
+		c.ClientAuth = tls.RequireAndVerifyClientCert
 	}
 	return c, nil
 }

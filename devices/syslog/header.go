@@ -33,7 +33,8 @@ func (h *header) priority(text string) string {
 	for ; i < len(text) && i < 5 && text[0] == '<'; i++ {
 		c := text[i]
 		if c == '>' && i > 1 && number < 8*len(facilities) {
-			h.severity, h.facility = model.SeverityOfSyslog(number%8), number/8+1
+			h.severity = model.SeverityOfSyslog(number % 8)
+			h.facility = number/8 + 1
 			return text[i+1:]
 		}
 		if c < '0' || c > '9' {
@@ -85,7 +86,9 @@ func (h *header) rfc5424(text string, zone *time.Location, now time.Time, priori
 	if utf8.ValidString(words[0]) {
 		h.host = words[0]
 	}
-	h.app, h.process, h.id = words[1], words[2], words[3]
+	h.app = words[1]
+	h.process = words[2]
+	h.id = words[3]
 	return strings.TrimPrefix(rest, " "), "", true
 }
 
@@ -182,7 +185,8 @@ func (h *header) cisco(text string, zone *time.Location, now time.Time, relayed 
 			if _, _, behind := cutTag(message); relayed && codeOf(behind) == "" {
 				return "", false
 			}
-			if h.unclear = r.unclear; r.at != 0 {
+			h.unclear = r.unclear
+			if r.at != 0 {
 				h.time = r.at
 			}
 			if host != "" {

@@ -108,7 +108,8 @@ func (p Parser) readable(text string) string {
 // without structured data.
 func (p Parser) continuation(first *model.Event, piece []byte) model.Event {
 	e := *first
-	if e.Message, e.Raw = p.readable(string(piece)), nil; e.Message != string(piece) {
+	e.Message, e.Raw = p.readable(string(piece)), nil
+	if e.Message != string(piece) {
 		e.Raw = bytes.Clone(piece)
 	}
 	for i, f := range e.Fields {

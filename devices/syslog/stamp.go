@@ -74,7 +74,8 @@ func (d *dateParser) takeNumeric(now time.Time) bool {
 	if !hasDate || !d.skip("Tt :-") || !d.takeClock() {
 		return false
 	}
-	if d.year, d.month, d.day = first, second, third; !yearFirst {
+	d.year, d.month, d.day = first, second, third
+	if !yearFirst {
 		// Messages are fresh, so only the last two days are candidates when both orders are valid.
 		mdy := dialect.Date{Year: third, Month: first, Day: second}
 		dmy := dialect.Date{Year: third, Month: second, Day: first}

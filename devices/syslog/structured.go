@@ -54,7 +54,8 @@ func (s *scratch) appendElement(fields []model.Argument, own int, text string) (
 		if !closed {
 			return fields, "", false
 		}
-		fields, rest = appendParameter(fields, own, s.name(element, name), value), after
+		fields = appendParameter(fields, own, s.name(element, name), value)
+		rest = after
 	}
 }
 

@@ -29,7 +29,9 @@ func (d *dateParser) takeZone() {
 	if strings.EqualFold(name, "UTC") || strings.EqualFold(name, "GMT") {
 		ahead, n := dialect.CutOffset(rest[end:])
 		if d.isZone("UTC", rest[end+n:]) {
-			d.n, d.offset, d.numeric = d.n+end+n, ahead, true
+			d.n = d.n + end + n
+			d.offset = ahead
+			d.numeric = true
 			return
 		}
 	}
@@ -53,7 +55,9 @@ func (d *dateParser) takeOffset() {
 	if n == 0 || spaced > 0 && !standsAlone {
 		return
 	}
-	d.n, d.offset, d.numeric = d.n+spaced+n, ahead, true
+	d.n = d.n + spaced + n
+	d.offset = ahead
+	d.numeric = true
 	if strings.HasPrefix(d.text[d.n:], " DST ") { // Huawei
 		d.n += len(" DST")
 	}

@@ -136,7 +136,8 @@ func decodeHeader(r io.Reader) (size, plain uint64, compressed bool, err error) 
 	case err == nil && flags&^(flagCompressed|flagLarge) != flagProtocol:
 		return 0, 0, false, fmt.Errorf("byte 5 of the reply: unknown flags %#x", flags)
 	}
-	size, plain = uint64(binary.LittleEndian.Uint32(head[5:])), uint64(binary.LittleEndian.Uint32(head[9:]))
+	size = uint64(binary.LittleEndian.Uint32(head[5:]))
+	plain = uint64(binary.LittleEndian.Uint32(head[9:]))
 	if err == nil && flags&flagLarge != 0 {
 		var more int
 		more, err = io.ReadFull(r, head[13:])

@@ -116,7 +116,8 @@ func (d *device) checkAgent(ctx context.Context, r *round) error {
 	if err := r.ping(ctx); err != nil || !slices.Contains(d.chosen, nil) {
 		return err
 	}
-	system, current := r.get(ctx, "system.uname"), d.profile.Load()
+	system := r.get(ctx, "system.uname")
+	current := d.profile.Load()
 	var refused *refusal
 	switch {
 	case r.failed != nil:

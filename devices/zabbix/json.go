@@ -43,7 +43,8 @@ func parsePath(text string) (path, error) {
 	rest, rooted := strings.CutPrefix(text, "$")
 	steps := path{}
 	for rest != "" || !rooted {
-		found, filter := pathStep.FindStringSubmatch(rest), filterStep.FindStringSubmatch(rest)
+		found := pathStep.FindStringSubmatch(rest)
+		filter := filterStep.FindStringSubmatch(rest)
 		switch {
 		case !rooted || found == nil && filter == nil:
 			return nil, fmt.Errorf("byte %d of the path: expected a path like $.name[0]['other name']", len(text)-len(rest)+1)
@@ -53,9 +54,11 @@ func parsePath(text string) (path, error) {
 				at, _ := parsePath("$" + test[1]) // it has only names
 				where = append(where, equality{at, test[2] + test[3]})
 			}
-			steps, rest = append(steps, step{where: where}), rest[len(filter[0]):]
+			steps = append(steps, step{where: where})
+			rest = rest[len(filter[0]):]
 		default:
-			steps, rest = append(steps, step{text: strings.Join(found[1:], "")}), rest[len(found[0]):]
+			steps = append(steps, step{text: strings.Join(found[1:], "")})
+			rest = rest[len(found[0]):]
 		}
 	}
 	return steps, nil

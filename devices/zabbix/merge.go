@@ -28,7 +28,8 @@ func merge(list []*profiles.Profile) *mergedProfile {
 		for i := range points {
 			points[i].Name = values.lookup(points[i].Name)
 		}
-		all.Points, all.parts = append(all.Points, points...), append(all.parts, points)
+		all.Points = append(all.Points, points...)
+		all.parts = append(all.parts, points)
 
 		for _, t := range p.Tables {
 			t.Name = values.lookup(t.Name)

@@ -45,7 +45,8 @@ func (r *round) problem(about subject, err error) model.Quality {
 
 // describe formats a problem for users who can view the device but may not be allowed to read its profile.
 func (r *round) describe(about subject, err error) string {
-	what, hide := cmp.Or(about.sent, about.key.text), r.secrets.redactor()
+	what := cmp.Or(about.sent, about.key.text)
+	hide := r.secrets.redactor()
 	if literals := about.key.literals(); !r.builtin && len(literals)+len(about.key.secrets) > 0 {
 		what = about.key.name + "[...] for " + about.owner
 		if about.row != "" {

@@ -101,7 +101,8 @@ func checkPoint(all []profiles.Point, at int, column bool, declared declarations
 	}
 	made.checkSelector(&p.Source, &k)
 	if p.Type == model.TypeNone {
-		if p.Type = model.TypeFloat64; k.Macro != "" {
+		p.Type = model.TypeFloat64
+		if k.Macro != "" {
 			p.Type = model.TypeString
 		}
 	}

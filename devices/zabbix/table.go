@@ -33,7 +33,8 @@ func (t *tableState) poll(ctx context.Context, r *round, publish devices.Publish
 	if err != nil {
 		return t.markBad(ctx, r, publish, r.problem(subject{key: t.discovery, sent: sent, owner: t.declared.Name}, err))
 	}
-	rows, values := make([]devices.Row, len(found)), make([][]devices.Update, len(found))
+	rows := make([]devices.Row, len(found))
+	values := make([][]devices.Update, len(found))
 	for i, row := range found {
 		name := r.secrets.rowName(row.name)
 		rows[i] = devices.Row{Name: name, Label: printable(name), Schema: t.schema}

@@ -172,7 +172,8 @@ func (r *round) rate(p *profiles.Point, id, text string, at time.Time) (model.Va
 	last, known := r.before[id]
 	growth := next.number - last.number
 	if last.whole > 0 && next.whole > 0 {
-		growth, known = float64(next.whole-last.whole), next.whole >= last.whole
+		growth = float64(next.whole - last.whole)
+		known = next.whole >= last.whole
 	}
 	if !known || growth < 0 || !at.After(last.at) {
 		return model.Value{}, model.QualityNotRead, nil

@@ -39,7 +39,8 @@ func decodeXML(reply string) (*element, error) {
 		switch parent := open[len(open)-1]; t := token.(type) {
 		case xml.StartElement:
 			child := &element{name: t.Name.Local, attributes: t.Attr}
-			parent.children, open = append(parent.children, child), append(open, child)
+			parent.children = append(parent.children, child)
+			open = append(open, child)
 		case xml.EndElement:
 			open = open[:len(open)-1]
 		case xml.CharData:
@@ -83,7 +84,8 @@ func parseXPath(text string) (steps xpath, err error) {
 		for name := range strings.FieldsFuncSeq(found[3], func(c rune) bool { return c == '/' }) {
 			next.test = append(next.test, location{name: name})
 		}
-		steps, rest = append(steps, next), rest[len(found[0]):]
+		steps = append(steps, next)
+		rest = rest[len(found[0]):]
 	}
 }
 

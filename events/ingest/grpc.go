@@ -23,7 +23,8 @@ func (c *Config) readFrame(r *http.Request) (string, error) {
 	if _, err := io.ReadFull(r.Body, head[:]); err != nil {
 		return "", readFailure(err)
 	}
-	length, encoding := int64(binary.BigEndian.Uint32(head[1:])), ""
+	length := int64(binary.BigEndian.Uint32(head[1:]))
+	encoding := ""
 	if length > int64(c.MaxBytes) {
 		return "", c.tooLong()
 	}

@@ -57,7 +57,8 @@ func (d *plainLogs) member(l *line) {
 
 	switch key {
 	case "message":
-		if l.has.message = true; d.peek() == '"' {
+		l.has.message = true
+		if d.peek() == '"' {
 			setMessage(&l.Event, d.text())
 		} else {
 			setMessage(&l.Event, d.skip())

@@ -122,7 +122,8 @@ func (r *logRecord) setSeverity(e *model.Event, f *fields) {
 func setMessage(e *model.Event, text string) {
 	e.Message, e.Raw = text, nil
 	if !utf8.ValidString(text) {
-		e.Message, e.Raw = strings.ToValidUTF8(text, "\uFFFD"), []byte(text)
+		e.Message = strings.ToValidUTF8(text, "\uFFFD")
+		e.Raw = []byte(text)
 	}
 	if plain := dialect.Plain(e.Message); len(plain) < len(e.Message) && len(text) < model.MaxEventBytes/4 { // both must fit
 		e.Message, e.Raw = plain, []byte(text) // colour codes would break the search for a word

@@ -78,7 +78,8 @@ func (r *request) record(inArray bool) {
 
 	if r.err != nil {
 		end := len(r.in)
-		if r.reread += r.failedAt - start; r.reread <= len(r.in)+rereadMargin {
+		r.reread += r.failedAt - start
+		if r.reread <= len(r.in)+rereadMargin {
 			end = start + brokenLength(r.in[start:], inArray)
 		}
 		r.scanner = scanner{in: r.in, at: end}

@@ -46,7 +46,8 @@ func (u *unusable) add(number int, text string, why error) {
 
 	where, cause := "a record of a request", why
 	if number > 0 {
-		where, cause = "record "+strconv.Itoa(number)+" of a request", &recordError{number, why}
+		where = "record " + strconv.Itoa(number) + " of a request"
+		cause = &recordError{number, why}
 	}
 	if u.first == nil {
 		u.first = cause
@@ -159,7 +160,8 @@ func partLength(events []model.Event, maxEvents, maxBytes int) int {
 	maxEvents = min(maxEvents, len(events))
 	size := events[0].Size()
 	for i := 1; i < maxEvents; i++ {
-		if size += events[i].Size(); size > maxBytes {
+		size += events[i].Size()
+		if size > maxBytes {
 			return i
 		}
 	}

@@ -35,7 +35,8 @@ func (c Chain) Process(e *model.Event, at Place) bool {
 			if !r.apply(subject, add) {
 				r.Unread.Add(1)
 			}
-			subject, changed = &condition.Subject{KeptEvent: &kept, Path: at.Path}, true
+			subject = &condition.Subject{KeptEvent: &kept, Path: at.Path}
+			changed = true
 		}
 		if r.costly {
 			r.Tried.Add(1)

@@ -170,6 +170,7 @@ func add(e *model.Event, fields []model.Argument) {
 		if len(e.Fields) == own {
 			e.Fields = slices.Clip(e.Fields) // the slice may be shared with other events
 		}
-		e.Fields, size = append(e.Fields, f), size+more
+		e.Fields = append(e.Fields, f)
+		size = size + more
 	}
 }

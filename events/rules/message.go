@@ -74,7 +74,8 @@ func (m *matcher) readMessage() ([]piece, error) {
 		if at == noPart {
 			return nil, &model.Error{Kind: model.KindInvalid, Detail: "the message names {" + name + "}, which a finding does not have", Remedy: "use " + strings.Join(m.placeholders(), ", ")}
 		}
-		pieces, left = append(pieces, piece{part: at}), after
+		pieces = append(pieces, piece{part: at})
+		left = after
 	}
 	return pieces, nil
 }

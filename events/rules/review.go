@@ -63,7 +63,8 @@ func (r Rule) review(ctx context.Context, missed Span, until model.Time, past Pa
 		if !v.finished {
 			v.at = until
 		}
-		if events, again = v.result(); v.full() {
+		events, again = v.result()
+		if v.full() {
 			return nil, 0, errFull
 		}
 		return events, again, nil
@@ -248,7 +249,8 @@ func (v *review) result() (events []model.Event, again model.Time) {
 		unrelated := func(w *report) bool {
 			return w.First < g.from || g.truncated && w.First < v.from+model.Time(v.rule.Window)
 		}
-		actual, reported := slices.DeleteFunc(v.found[name], unrelated), v.stored[name]
+		actual := slices.DeleteFunc(v.found[name], unrelated)
+		reported := v.stored[name]
 		if last >= v.at || g.truncated {
 			events = append(events, unreported(actual, reported)...)
 			if !g.truncated {

@@ -91,7 +91,8 @@ func (n *node) survive(m lossModel, reachable map[uint64]*node, used *int64) {
 	n.links = 1
 	if !n.isDir() {
 		n.durableData = m.survivingContent(n.durableData, n.changes)
-		n.data, n.changes = append([]byte{}, n.durableData...), nil
+		n.data = append([]byte{}, n.durableData...)
+		n.changes = nil
 		*used += blocks(len(n.data))
 		return
 	}

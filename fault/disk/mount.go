@@ -87,7 +87,9 @@ func (v *fileSystem) onEntry(number uint64, name string, op Op, act func(n *node
 }
 
 func (n *node) attributes(out *fuse.Attr) {
-	out.Ino, out.Mode, out.Nlink = n.number, n.mode, n.links
+	out.Ino = n.number
+	out.Mode = n.mode
+	out.Nlink = n.links
 	out.Size = uint64(len(n.data))
 	out.Blocks = uint64(blocks(len(n.data)) / 512)
 	out.Blksize = 4096
@@ -155,7 +157,9 @@ func (v *fileSystem) StatFs(_ <-chan struct{}, in *fuse.InHeader, out *fuse.Stat
 		if capacity == 0 {
 			capacity = 1 << 40
 		}
-		out.Bsize, out.Frsize, out.NameLen = 4096, 4096, 255
+		out.Bsize = 4096
+		out.Frsize = 4096
+		out.NameLen = 255
 		out.Blocks = uint64(capacity / 4096)
 		out.Files = 1 << 20
 		out.Ffree = 1 << 20

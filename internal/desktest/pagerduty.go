@@ -73,13 +73,15 @@ func (p *PagerDuty) enqueue(r *http.Request) any {
 		return refusal{http.StatusBadRequest, "invalid event"}
 	}
 
-	key, action := c.text("dedup_key"), c.text("event_action")
+	key := c.text("dedup_key")
+	action := c.text("event_action")
 	open := slices.IndexFunc(p.incidents, func(in *pagerIncident) bool { return in.key == key && in.status != "resolved" })
 	switch status := action + "d"; {
 	case open < 0 && action == "trigger":
 		p.incidents = append(p.incidents, &pagerIncident{key: key, severity: c.text("payload", "severity"), status: "triggered"})
 	case open >= 0 && action != "trigger" && p.incidents[open].status != status:
-		p.incidents[open].status, p.incidents[open].changed = status, time.Time{}
+		p.incidents[open].status = status
+		p.incidents[open].changed = time.Time{}
 	}
 	return object{"status": "success"}
 }

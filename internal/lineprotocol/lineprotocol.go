@@ -36,7 +36,8 @@ func Lines(text string) iter.Seq[*Line] {
 		number, counted := 1, text
 		for s := (scanner{rest: text}); ; {
 			start := strings.TrimLeft(s.rest, " \t\r\n")
-			if s.rest = start; start == "" {
+			s.rest = start
+			if start == "" {
 				return
 			}
 			number += strings.Count(counted[:len(counted)-len(start)], "\n")
@@ -99,14 +100,16 @@ func Series(text string) (measurement string, tags map[string]string, ok bool) {
 
 // series consumes a measurement and its tags.
 func (s *scanner) series(line *Line) error {
-	name, tags := s.until(", \n", ", "), map[string]string{}
+	name := s.until(", \n", ", ")
+	tags := map[string]string{}
 	for s.skip(",") {
 		key, ok := s.key()
 		value := s.until(", \n", ",= ")
 		if !ok || value == "" || tags[key] != "" {
 			return errSeries
 		}
-		if tags[key] = value; len(tags) > maxKeys {
+		tags[key] = value
+		if len(tags) > maxKeys {
 			return fmt.Errorf("it has more than %d tags", maxKeys)
 		}
 	}

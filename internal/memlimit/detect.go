@@ -50,7 +50,8 @@ func newDetector(root fs.FS) *detector {
 	d := &detector{root: root}
 	for line := range strings.Lines(d.read("proc/self/mountinfo")) {
 		before, after, _ := strings.Cut(line, " - ")
-		mount, system := strings.Fields(before), strings.Fields(after)
+		mount := strings.Fields(before)
+		system := strings.Fields(after)
 		if len(mount) < 5 || len(system) < 3 {
 			continue
 		}

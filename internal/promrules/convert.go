@@ -215,13 +215,15 @@ func (im *Import) addAlert(g *group, rl *rule, path string) {
 	c.set("severity", level.String())
 	c.setPairs("labels", labels)
 	c.setPairs("annotations", rl.annotations)
-	im.Contexts, im.Alerts = append(im.Contexts, c), im.Alerts+1
+	im.Contexts = append(im.Contexts, c)
+	im.Alerts = im.Alerts + 1
 }
 
 // addModel adds the model of a group. The series of all groups of a source share one receiver, for
 // each length of time that their samples must stay valid.
 func (im *Import) addModel(g *group, records [][]pair, source, path string) {
-	receiver, valid := "/metrics/recorded-"+source, max(5*time.Minute, 2*g.interval+g.offset)
+	receiver := "/metrics/recorded-" + source
+	valid := max(5*time.Minute, 2*g.interval+g.offset)
 	if valid > 5*time.Minute {
 		receiver += "-" + durationText(valid)
 	}
@@ -236,7 +238,8 @@ func (im *Import) addModel(g *group, records [][]pair, source, path string) {
 	c.setDuration("query_offset", g.offset)
 	c.set("receiver", receiver)
 	c.Settings = append(c.Settings, Setting{Name: "records", rows: records})
-	im.Contexts, im.Records = append(im.Contexts, c), im.Records+len(records)
+	im.Contexts = append(im.Contexts, c)
+	im.Records = im.Records + len(records)
 }
 
 // selectorOf writes labels as in PromQL, without the braces.

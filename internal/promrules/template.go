@@ -45,7 +45,8 @@ func ParseTemplate(text string) (Template, error) {
 	if err := (Template{text: variables + text}).expander(context.Background(), Input{}).ParseTest(); err != nil {
 		return Template{}, cleanError(err)
 	}
-	tree, all := parse.New(templateName), map[string]*parse.Tree{}
+	tree := parse.New(templateName)
+	all := map[string]*parse.Tree{}
 	tree.Mode = parse.SkipFuncCheck
 	if _, err := tree.Parse(variables+text, "", "", all); err != nil {
 		return Template{}, cleanError(err)
@@ -88,7 +89,8 @@ func guard(node parse.Node) bool {
 	case *parse.PipeNode:
 		var guarded []*parse.CommandNode
 		for _, c := range n.Cmds {
-			guarded, inner = append(guarded, c, command("bounded")), append(inner, c.Args...)
+			guarded = append(guarded, c, command("bounded"))
+			inner = append(inner, c.Args...)
 		}
 		n.Cmds = guarded
 	}
@@ -107,7 +109,8 @@ var wideVerb = lazyregexp.New(`%[^a-zA-Z%]*(\*|\d{3})`)
 func guards() map[string]any {
 	steps := 0
 	spend := func(n int) error {
-		if steps += n; steps > maxSteps {
+		steps += n
+		if steps > maxSteps {
 			return fmt.Errorf("it takes more than %d steps", maxSteps)
 		}
 		return nil

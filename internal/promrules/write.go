@@ -32,7 +32,8 @@ func (s *Setting) Value() model.Value {
 	table := &model.Table{Rows: make([][]model.Value, len(s.rows))}
 	for i, row := range s.rows {
 		for _, cell := range row {
-			if table.Rows[i] = append(table.Rows[i], model.String(cell.value)); i == 0 {
+			table.Rows[i] = append(table.Rows[i], model.String(cell.value))
+			if i == 0 {
 				table.Columns = append(table.Columns, model.Column{Name: cell.name, Type: model.TypeString})
 			}
 		}
@@ -92,7 +93,8 @@ func (im *Import) File() []byte {
 			for _, row := range s.rows {
 				lead := "\n        - {"
 				for _, cell := range row {
-					out, lead = fmt.Appendf(out, "%s%s: %s", lead, cell.name, Quoted(cell.value)), ", "
+					out = fmt.Appendf(out, "%s%s: %s", lead, cell.name, Quoted(cell.value))
+					lead = ", "
 				}
 				out = append(out, '}')
 			}

@@ -63,7 +63,8 @@ func ParseJSON(name string, source []byte) ([]Group, error) {
 	line, counted := 1, 0
 	position := func(offset int) string { // offsets only grow
 		offset = min(max(offset, counted), len(source))
-		line, counted = line+bytes.Count(source[counted:offset], []byte("\n")), offset
+		line = line + bytes.Count(source[counted:offset], []byte("\n"))
+		counted = offset
 		return fmt.Sprintf("%s:%d", name, line)
 	}
 	if err := json.Unmarshal(source, new(json.RawMessage)); err != nil {

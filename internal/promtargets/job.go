@@ -61,7 +61,8 @@ func (j *Job) Targets(ctx context.Context, all []Group) (Result, error) {
 	var result Result
 	seen, discovered := map[Target]bool{}, 0
 	for _, g := range all {
-		if discovered += len(g.Targets); discovered > maxDiscovered {
+		discovered += len(g.Targets)
+		if discovered > maxDiscovered {
 			return Result{}, fmt.Errorf("%s: there are more than %d targets before relabeling", g.At, maxDiscovered)
 		}
 		if len(g.Labels) > maxGroupLabels {

@@ -143,7 +143,8 @@ func (p *parser) regex(e yamlfile.Entry) (compiled relabel.Regexp) {
 		return compiled
 	}
 
-	if p.instructions += instructionsOf(parsed); p.instructions > maxInstructions {
+	p.instructions += instructionsOf(parsed)
+	if p.instructions > maxInstructions {
 		p.Add(at, "use smaller counts in {}", "the expressions expand to more than %d elements", maxInstructions)
 		return compiled
 	}

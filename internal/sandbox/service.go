@@ -42,7 +42,8 @@ func serviceIn(root fs.FS) (s service) {
 	s.noNewPrivileges = strings.Contains(read("status"), "NoNewPrivs:\t1")
 	for line := range strings.Lines(read("mountinfo")) {
 		before, after, _ := strings.Cut(line, " - ")
-		own, disk := strings.Fields(before), strings.Fields(after)
+		own := strings.Fields(before)
+		disk := strings.Fields(after)
 		if len(own) >= 6 && len(disk) >= 2 {
 			point := strings.ReplaceAll(own[4], `\040`, " ")
 			s.mounts = append(s.mounts, mount{own[3], point, disk[0], hasReadOnlyOption(own[5]), hasReadOnlyOption(disk[len(disk)-1])})

@@ -32,7 +32,8 @@ func Next(schedule string, after time.Time) (time.Time, error) {
 }
 
 func nextCron(schedule string, after time.Time) (time.Time, error) {
-	fields, expression := strings.Fields(schedule), schedule
+	fields := strings.Fields(schedule)
+	expression := schedule
 	if len(fields) == 5 {
 		if days, err := ParseDays(fields[4]); err == nil && strings.Trim(fields[4], ",") != "" {
 			expression = strings.Join(fields[:4], " ") + " " + days.numbers()

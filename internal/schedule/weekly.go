@@ -135,7 +135,8 @@ func (p *Period) setTimes(word string) bool {
 // Covers reports whether a time is in a period. It compares the wall clock in that time's zone, so
 // periods follow daylight saving time.
 func (w Weekly) Covers(now time.Time) bool {
-	today, minute := int(now.Weekday()), now.Hour()*60+now.Minute()
+	today := int(now.Weekday())
+	minute := now.Hour()*60 + now.Minute()
 	return len(w) == 0 || slices.ContainsFunc(w, func(p Period) bool {
 		if p.From < p.Until {
 			return p.Days[today] && p.From <= minute && minute < p.Until
@@ -168,7 +169,8 @@ func (w Weekly) After(start time.Time, d time.Duration) time.Time {
 
 // nextEdge returns the first time after now at which Covers may change.
 func (w Weekly) nextEdge(now time.Time) time.Time {
-	minute, next := now.Hour()*60+now.Minute(), minutesPerDay
+	minute := now.Hour()*60 + now.Minute()
+	next := minutesPerDay
 	for _, p := range w {
 		for _, edge := range []int{p.From, p.Until} {
 			if edge > minute {

@@ -61,7 +61,8 @@ func lookup(text string, widest usage) entry {
 		return entry{}
 	}
 	for i := range len(text) {
-		if lower[i] = text[i]; 'A' <= text[i] && text[i] <= 'Z' {
+		lower[i] = text[i]
+		if 'A' <= text[i] && text[i] <= 'Z' {
 			lower[i] += 'a' - 'A'
 		}
 	}

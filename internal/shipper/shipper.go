@@ -40,7 +40,8 @@ func Definite(fields []model.Argument, line string) (p Parts) {
 				p.Source = sourceOf(f.Value)
 			}
 		case "MESSAGE":
-			p.Message, p.MessageKey = journalBytes(textOf(f.Value), line), f.Name
+			p.Message = journalBytes(textOf(f.Value), line)
+			p.MessageKey = f.Name
 		}
 	}
 	return p

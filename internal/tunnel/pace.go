@@ -62,7 +62,8 @@ func (p *pacer) observe(took time.Duration, full bool) {
 	}
 	p.recent = append(p.recent[max(0, len(p.recent)-1):], took)
 
-	queued, before := slices.Min(p.recent)-p.minLatency, p.lanes()
+	queued := slices.Min(p.recent) - p.minLatency
+	before := p.lanes()
 	slack := max(-1, float64(targetDelay-queued)/float64(targetDelay))
 	if full || slack < 0 {
 		p.window = min(Lanes*MaxChunk, max(minLanes*minChunk, p.window*(1+gain*slack/float64(before))))

@@ -41,7 +41,8 @@ func isEscaped(text string) bool {
 		if next < 0 {
 			return false
 		}
-		if at += next; likelihoodAt(text, at) == likely {
+		at += next
+		if likelihoodAt(text, at) == likely {
 			return !strings.Contains(text, "\t")
 		}
 	}

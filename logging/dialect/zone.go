@@ -74,7 +74,8 @@ func Names(name string, zone *time.Location) bool {
 	city = city[strings.LastIndexByte(city, '/')+1:]
 	name = name[strings.LastIndexByte(name, '/')+1:]
 	for {
-		name, city = strings.TrimLeft(name, "_-"), strings.TrimLeft(city, "_-")
+		name = strings.TrimLeft(name, "_-")
+		city = strings.TrimLeft(city, "_-")
 		if name == "" || city == "" || name[0]|0x20 != city[0]|0x20 {
 			return name == city
 		}
@@ -106,7 +107,8 @@ func CutOffset(text string) (seconds, n int) {
 	if hours > 23 || minutes > 59 {
 		return 0, 0
 	}
-	if seconds = hours*hour + minutes*60; text[0] == '-' {
+	seconds = hours*hour + minutes*60
+	if text[0] == '-' {
 		seconds = -seconds
 	}
 	return seconds, n

@@ -69,7 +69,8 @@ func parseProxy(text string, mayHoldPassword bool) (*proxy, error) {
 	p := &proxy{host: u.Hostname(), secured: u.Scheme == "https"}
 	port := u.Port()
 	if port == "" {
-		if port = "80"; p.secured {
+		port = "80"
+		if p.secured {
 			port = "443"
 		}
 	}

@@ -121,7 +121,9 @@ func (c *Conn) pumpOut() {
 		h.mu.Lock()
 		arrived, wait := h.first(e, e != nil && e.BlockOut)
 		if len(h.queue) == 0 || h.err != nil {
-			h.queue, h.buffered, h.pumping = nil, 0, false
+			h.queue = nil
+			h.buffered = 0
+			h.pumping = false
 			h.busy.Store(false)
 			h.notify()
 			h.mu.Unlock()

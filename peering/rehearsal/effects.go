@@ -51,7 +51,8 @@ func (e Effects) merge(base Effects) Effects {
 	if e.Loss == 0 {
 		e.Loss = base.Loss
 	}
-	e.BlockIn, e.BlockOut = e.BlockIn || base.BlockIn, e.BlockOut || base.BlockOut
+	e.BlockIn = e.BlockIn || base.BlockIn
+	e.BlockOut = e.BlockOut || base.BlockOut
 	e.Cut, e.Refuse = e.Cut || base.Cut, e.Refuse || base.Refuse
 	return e
 }

@@ -41,7 +41,9 @@ func (l *Line) Run(ctx context.Context, plan Plan, changed func(Effects)) error 
 		c.seed(l.random)
 	}
 	l.mu.Unlock()
-	began, was, first := time.Now(), Effects{}, true
+	began := time.Now()
+	was := Effects{}
+	first := true
 	for {
 		since := time.Since(began)
 		if since >= plan.For {

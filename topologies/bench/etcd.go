@@ -85,7 +85,8 @@ func etcdLoad(ctx context.Context, address string, members []int, duration time.
 func freeAddresses(count int) (addresses []string, err error) {
 	for range count {
 		l, problem := net.Listen("tcp", "127.0.0.1:0")
-		if err = errors.Join(err, problem); problem == nil {
+		err = errors.Join(err, problem)
+		if problem == nil {
 			defer l.Close()
 			addresses = append(addresses, l.Addr().String())
 		}

@@ -140,7 +140,8 @@ func profileShared(t *tree.Tree, slots []tree.Slot, duration time.Duration, prof
 	if err != nil {
 		return providerReport{}, err
 	}
-	all, carried := s.sum(func([]string) bool { return true }), s.sum(isTransport)
+	all := s.sum(func([]string) bool { return true })
+	carried := s.sum(isTransport)
 	used := after - before // the kernel gives the total, and the profile its distribution
 	own := time.Duration(float64(used) * float64(all-carried) / float64(max(1, all)))
 	return providerReport{Own: own, Carried: used - own, Samples: samples}, nil

@@ -113,7 +113,8 @@ func (f *fleet) mount(ctx context.Context, number int, after time.Time) (state s
 // spotCheck checks a sample of the probes' contexts and values at the centre.
 func (f *fleet) spotCheck(ctx context.Context) error {
 	for i := range 200 {
-		probe, context := i*7919%f.count, f.contextsEach-1-i*7919%f.contextsEach
+		probe := i * 7919 % f.count
+		context := f.contextsEach - 1 - i*7919%f.contextsEach
 		address := fmt.Sprintf("/probes/%s%s:v%d", topologies.ProbeName(probe), topologies.ProbeContext(context), i%topologies.ProbeVariables)
 		answer, err := f.centre.trees.Get(ctx, &apiv1.GetRequest{Address: address})
 		if err != nil {

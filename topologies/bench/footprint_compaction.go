@@ -138,7 +138,8 @@ func (r *replay) runUntil(ctx context.Context, age time.Duration) (float64, erro
 func (r *replay) send(ctx context.Context, scrapes int) error {
 	var request prompb.WriteRequest
 	for _, s := range r.series {
-		samples, isCounter := make([]prompb.Sample, scrapes), slices.IsSorted(s.values)
+		samples := make([]prompb.Sample, scrapes)
+		isCounter := slices.IsSorted(s.values)
 		for i := range samples {
 			scrape := r.scrapes + i
 			due := r.began.Add(time.Duration(scrape) * r.every).UnixMilli()

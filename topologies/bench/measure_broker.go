@@ -63,7 +63,8 @@ type brokerResult struct {
 
 func (r *brokerResult) report() {
 	for qos := range r.ours {
-		ours, theirs := median(r.ours[qos].rate), median(r.theirs[qos].rate)
+		ours := median(r.ours[qos].rate)
+		theirs := median(r.theirs[qos].rate)
 		fmt.Printf("P13 MQTT QoS %d, JSON into the tree: %.0f/s, %.1f us of CPU each; mosquitto without subscribers %.0f/s, %.1f us: %.2f times, target 1: %s\n",
 			qos, ours, median(r.ours[qos].cpu), theirs, median(r.theirs[qos].cpu), ours/theirs, verdictOf(ours >= theirs))
 	}
@@ -92,7 +93,9 @@ func measureBroker(ctx context.Context, o *options) (*brokerResult, error) {
 			ours := &r.ours[round%2]
 			theirs := &r.theirs[round%2]
 			if round == 0 { // it creates the contexts
-				duration, ours, theirs = 0, &mqttRates{}, &mqttRates{}
+				duration = 0
+				ours = &mqttRates{}
+				theirs = &mqttRates{}
 			}
 			last, err := ours.measureRound(n.pid(), address, token, qos, duration)
 			if err != nil {
@@ -178,8 +181,10 @@ func (m *mqttRates) measureRound(pid int, address, token string, qos int, durati
 			for range brokerBatch {
 				sent++
 				kind := byte(mqttPublish)
-				if body = append(body[:0], topics[sent%mqttTopics]...); qos == 1 || sent%brokerBatch == 0 {
-					kind, body = mqttPublishQoS1, binary.BigEndian.AppendUint16(body, uint16(sent%60_000+1))
+				body = append(body[:0], topics[sent%mqttTopics]...)
+				if qos == 1 || sent%brokerBatch == 0 {
+					kind = mqttPublishQoS1
+					body = binary.BigEndian.AppendUint16(body, uint16(sent%60_000+1))
 				}
 				body = append(strconv.AppendInt(append(body, `{"temperature":21.5,"count":`...), int64(sent), 10), '}')
 				err = cmp.Or(err, c.send(kind, body))

@@ -118,8 +118,10 @@ func (r *fiftyResult) report() {
 	var one, many providerReport
 	var ratios []float64
 	for i := range r.one {
-		one.Own, one.Samples = one.Own+r.one[i].Own, one.Samples+r.one[i].Samples
-		many.Own, many.Samples = many.Own+r.many[i].Own, many.Samples+r.many[i].Samples
+		one.Own = one.Own + r.one[i].Own
+		one.Samples = one.Samples + r.one[i].Samples
+		many.Own = many.Own + r.many[i].Own
+		many.Samples = many.Samples + r.many[i].Samples
 		ratios = append(ratios, r.many[i].perSample()/r.one[i].perSample())
 	}
 	ratio := many.perSample() / one.perSample()

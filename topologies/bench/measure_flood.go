@@ -91,7 +91,8 @@ func (g gauge) rounds(each time.Duration) (l latencies, err error) {
 		if err != nil {
 			return l, err
 		}
-		l.p50, l.p99 = append(l.p50, seen.P50), append(l.p99, seen.P99)
+		l.p50 = append(l.p50, seen.P50)
+		l.p99 = append(l.p99, seen.P99)
 	}
 	return l, nil
 }
@@ -128,7 +129,8 @@ func rateOf(ctx context.Context, n *node, counter string, since time.Time) (floa
 }
 
 func (f floodResult) report() {
-	p50, p99 := median(f.loud.p50)/median(f.quiet.p50), median(f.loud.p99)/median(f.quiet.p99)
+	p50 := median(f.loud.p50) / median(f.quiet.p50)
+	p99 := median(f.loud.p99) / median(f.quiet.p99)
 	fmt.Printf("E12 a flood of %.0f datagrams/s at the edge, %.1f times the %.0f/s that are kept\n", f.stored+f.lost, 1+f.lost/f.stored, f.stored)
 	fmt.Printf("E12 an update over one hop beside the sender alone: %s\n", f.control)
 	fmt.Printf("E12 an update over one hop, %d rounds: before %s, in it %s: %.1f and %.1f times\n",

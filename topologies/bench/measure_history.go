@@ -72,9 +72,11 @@ func measureHistory(ctx context.Context, o *options) (*historyResult, error) {
 
 // writeRequests returns for each sender the requests of an hour of sensors that move in tenths.
 func writeRequests(end time.Time) ([][][]byte, error) {
-	rng, all := rand.New(rand.NewPCG(1, 2)), make([][][]byte, historySenders)
+	rng := rand.New(rand.NewPCG(1, 2))
+	all := make([][][]byte, historySenders)
 	for sender := range all {
-		series, tenths := make([]prompb.TimeSeries, senderSeries), make([]int, senderSeries)
+		series := make([]prompb.TimeSeries, senderSeries)
+		tenths := make([]int, senderSeries)
 		for i := range series {
 			n := sender*senderSeries + i
 			series[i].Labels = []prompb.Label{{Name: "__name__", Value: "temperature"}, {Name: "room", Value: fmt.Sprint(n / 100)}, {Name: "sensor", Value: fmt.Sprint(n)}}
@@ -177,7 +179,8 @@ func (s metricsStore) measure(ctx context.Context, requests [][][]byte, end time
 	r.rate = samples / time.Since(began).Seconds()
 	time.Sleep(10 * time.Second) // compaction belongs to the cost of writing, and not to that of a query
 	after, err := cpu(s.pid)
-	if r.cpu = (after - before) / samples; err == nil {
+	r.cpu = (after - before) / samples
+	if err == nil {
 		r.queries, err = s.query(ctx, end)
 	}
 	if err == nil {

@@ -204,7 +204,8 @@ func (r *queueResult) use(ctx context.Context, clients []*topologies.Client, pid
 	call := func(client int, function, name string, value *structpb.Value) (*apiv1.CallResponse, error) {
 		return clients[client%len(clients)].Tree.Call(ctx, &apiv1.CallRequest{Path: queuePath, Function: function, Arguments: map[string]*structpb.Value{name: value}})
 	}
-	body, rows := strings.Repeat("x", queueBodyBytes), make([]any, queueBatch)
+	body := strings.Repeat("x", queueBodyBytes)
+	rows := make([]any, queueBatch)
 	for i := range rows {
 		rows[i] = []any{body}
 	}

@@ -269,7 +269,8 @@ func (r *scrapeResult) report() {
 	fmt.Printf("P17 memory: %.0f MiB and at most %d, Prometheus %.0f MiB and at most %d (%.2f times; target: %.1f): %s\n",
 		median(ours.resident), ours.peak>>20, median(theirs.resident), theirs.peak>>20, ratio, wantedScrapeMemory, verdictOf(arrived && ratio <= wantedScrapeMemory))
 
-	running, start := slices.Max(ours.resident), float64(r.startPeak>>20)
+	running := slices.Max(ours.resident)
+	start := float64(r.startPeak >> 20)
 	fmt.Printf("P17 a start after a kill: at most %.0f MiB, and %.0f while running (%.2f times; target: 1.0): %s\n",
 		start, running, start/running, verdictOf(start <= running))
 	fmt.Printf("P17 written for a new series: %.0f bytes, Prometheus %.0f (target: %d): %s\n",

@@ -89,7 +89,8 @@ func (c *chain) measure(ctx context.Context, r *searchResult) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", searches[i].what, err)
 		}
-		r.latencies, r.missing = append(r.latencies, latencies), r.missing+missing
+		r.latencies = append(r.latencies, latencies)
+		r.missing = r.missing + missing
 	}
 	return c.count(ctx, r)
 }
@@ -174,7 +175,8 @@ func (c *chain) search(ctx context.Context, filter *apiv1.EventFilter) (latencie
 		if err != nil {
 			return nil, 0, err
 		}
-		latencies, missing = append(latencies, time.Since(began)), missing+len(answer.GetMissing())
+		latencies = append(latencies, time.Since(began))
+		missing = missing + len(answer.GetMissing())
 		if len(answer.GetEvents()) != 100 {
 			return nil, 0, fmt.Errorf("%d events were found, not 100", len(answer.GetEvents()))
 		}

@@ -88,7 +88,8 @@ func (r *siteRun) measure(ctx context.Context, dir string, o *options) error {
 	before, err := cpu(n.pid())
 	time.Sleep(half)
 	after, _ := cpu(n.pid())
-	if r.load = float64(after-before) / float64(half); err != nil {
+	r.load = float64(after-before) / float64(half)
+	if err != nil {
 		return err
 	}
 	if r.resident, r.peak, err = memory(n.pid()); err != nil {

@@ -83,7 +83,8 @@ func (r *steadyResult) runSteady(ctx context.Context, n *node, address, text str
 			if err := errors.Join(err, memoryErr, pause(ctx, time.Second)); err != nil {
 				return err
 			}
-			r.backlog, r.resident = append(r.backlog, backlog/(1<<20)), append(r.resident, float64(resident>>20))
+			r.backlog = append(r.backlog, backlog/(1<<20))
+			r.resident = append(r.resident, float64(resident>>20))
 		}
 		return nil
 	})
@@ -107,7 +108,8 @@ func sendPaced(ctx context.Context, name, address string, rate float64, duration
 	}
 	defer conn.Close()
 
-	in, out := bufio.NewReaderSize(file, 1<<20), bufio.NewWriterSize(conn, 256<<10)
+	in := bufio.NewReaderSize(file, 1<<20)
+	out := bufio.NewWriterSize(conn, 256<<10)
 	for began := time.Now(); err == nil && time.Since(began) < duration; {
 		for due := min(int(rate*time.Since(began).Seconds()), sent+int(rate)); sent < due && err == nil; {
 			var line []byte
@@ -137,7 +139,8 @@ func (r *steadyResult) report() {
 		r.lines, r.took.Round(time.Second), r.achieved, 100*r.achieved/r.highest, r.highest, micros(r.cpu)/float64(r.lines), 100*steadyShare,
 		verdictOf(r.achieved >= 0.99*steadyShare*r.highest))
 
-	backlog, resident := thirds(r.backlog, slices.Max), thirds(r.resident, median)
+	backlog := thirds(r.backlog, slices.Max)
+	resident := thirds(r.resident, median)
 	fmt.Printf("STEADY  largest compaction backlog in each third: %.0f MiB (target: the last within one segment of the first): %s\n",
 		backlog, verdictOf(backlog[2] <= backlog[0]+segmentMiB))
 	fmt.Printf("STEADY  median resident memory in each third: %.0f MiB (target: the last within 10 %% of the first): %s\n",

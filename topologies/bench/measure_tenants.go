@@ -235,7 +235,8 @@ func (r *tenantsResult) measurePages(ctx context.Context, front *node, tokens []
 				return errors.Join(failed...)
 			}
 		}
-		r.pages, began = append(r.pages, time.Since(began)), time.Now()
+		r.pages = append(r.pages, time.Since(began))
+		began = time.Now()
 		body, err := restGet(ctx, client, front, token, "find?kind=device&limit=1000")
 		if err != nil {
 			return err

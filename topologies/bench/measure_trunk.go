@@ -42,7 +42,8 @@ func measureTrunk(ctx context.Context, o *options) (*trunkResult, error) {
 	defer conn.Close()
 
 	r := &trunkResult{router: conn.LocalAddr().String(), stale: map[int]bool{}}
-	routed, line := map[wire.Station]*simulated.Device{}, simulated.SerialLine(trunkBaud)
+	routed := map[wire.Station]*simulated.Device{}
+	line := simulated.SerialLine(trunkBaud)
 	for i := range trunkControllers {
 		d := simulated.NewDevice(uint32(i), "Room", simulated.Options{MaxAPDU: 480, NoSegmentation: true})
 		for n := range uint32(controllerObjects) {

@@ -111,7 +111,8 @@ func (s metricsStore) quietFor(quiet time.Duration) (time.Duration, error) {
 // writeWeek writes a week of memory metrics for weekHosts hosts. Free memory changes in whole pages,
 // and one scrape in five is slightly late.
 func (s metricsStore) writeWeek(ctx context.Context, firstHost int, end time.Time) error {
-	rng, free := rand.New(rand.NewPCG(1, uint64(firstHost))), make([]int, weekHosts)
+	rng := rand.New(rand.NewPCG(1, uint64(firstHost)))
+	free := make([]int, weekHosts)
 	for from := end.Add(-week); from.Before(end); from = from.Add(weekPart) {
 		var series []prompb.TimeSeries
 		for i := range free {
@@ -204,7 +205,8 @@ func (r *weekResult) report() {
 			scale = fmt.Sprintf("; target: %d: %s", wantedWeekScale, verdictOf(many <= wantedWeekScale*few))
 		}
 		fmt.Printf("P20 a week of %s for %d hosts: %.0f ms, Prometheus %.0f ms, %.2f times%s\n", text, weekHosts, ours, theirs, ours/theirs, share)
-		ourCPU, theirCPU := r.ours[i].meanCPU(), r.prometheus[i].meanCPU()
+		ourCPU := r.ours[i].meanCPU()
+		theirCPU := r.prometheus[i].meanCPU()
 		fmt.Printf("P20 its CPU time: %.0f ms, Prometheus %.0f ms, %.2f times\n", ourCPU, theirCPU, ourCPU/theirCPU)
 		fmt.Printf("P20 the same at HQ: %.0f ms, and for %d hosts %.0f ms, %.1f times%s\n", few, manyWeekHosts, many, many/few, scale)
 	}

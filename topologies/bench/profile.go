@@ -65,7 +65,8 @@ func readProfile(zipped []byte) (*stacks, error) {
 			}
 		}
 		values := sample[2] // how many, and nanoseconds
-		s.functions, s.took = append(s.functions, stack), append(s.took, time.Duration(values[len(values)-1]))
+		s.functions = append(s.functions, stack)
+		s.took = append(s.took, time.Duration(values[len(values)-1]))
 	}
 	return s, nil
 }

@@ -115,7 +115,8 @@ func compareLatency(ctx context.Context, dir string, o *options) error {
 		defer chains[i].stop()
 	}
 
-	p50, p99 := make([][]float64, len(chains)), make([][]float64, len(chains))
+	p50 := make([][]float64, len(chains))
+	p99 := make([][]float64, len(chains))
 	for range latencyRounds {
 		for i, c := range chains {
 			seen, _, err := c.trial(ctx, 1000, 2*time.Second, true)

@@ -37,7 +37,8 @@ func runVisitors(o *options) error {
 	for commands.Scan() {
 		var visitors sync.WaitGroup
 		var served atomic.Int64
-		began, count := time.Now(), int64(statusPhase.Seconds()*statusRate)
+		began := time.Now()
+		count := int64(statusPhase.Seconds() * statusRate)
 		for i := range count {
 			time.Sleep(time.Until(began.Add(time.Duration(i) * time.Second / statusRate)))
 			visitors.Go(func() {

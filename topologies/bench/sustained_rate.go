@@ -48,7 +48,8 @@ func (trial trialFunc) highestSustained(from float64, duration time.Duration) (r
 			if r, err = trial.try(rate, duration); r.rate == 0 {
 				break
 			}
-			rates, cpus = append(rates, r.rate), append(cpus, float64(r.cpu))
+			rates = append(rates, r.rate)
+			cpus = append(cpus, float64(r.cpu))
 		}
 
 		if len(rates) == sustainedRuns {
@@ -73,7 +74,8 @@ func (trial trialFunc) search(rate float64, duration time.Duration) (passed floa
 			failed = rate
 		}
 
-		if rate = (passed + failed) / 2; failed == 0 {
+		rate = (passed + failed) / 2
+		if failed == 0 {
 			rate = 2 * passed
 		}
 	}
@@ -88,7 +90,8 @@ func (trial trialFunc) latency() (p50, p99 float64, err error) {
 		if err != nil {
 			return 0, 0, err
 		}
-		p50s, p99s = append(p50s, seen.P50), append(p99s, seen.P99)
+		p50s = append(p50s, seen.P50)
+		p99s = append(p99s, seen.P99)
 	}
 	return median(p50s), median(p99s), nil
 }

@@ -124,7 +124,8 @@ func (t *tally) since() arrivalStats {
 func (t *tally) percentiles(a *arrivalStats) {
 	slices.Sort(t.latencies)
 	if n := len(t.latencies); n > 0 {
-		a.P50, a.P99 = float64(t.latencies[n/2])/1e3, float64(t.latencies[n*99/100])/1e3
+		a.P50 = float64(t.latencies[n/2]) / 1e3
+		a.P99 = float64(t.latencies[n*99/100]) / 1e3
 	}
 }
 

@@ -154,7 +154,8 @@ func (w *watcher) count(samples []byte) error {
 		if int(key) >= len(w.last) || w.last[key] != w.last[key] {
 			continue
 		}
-		value, before := math.Float64frombits(w.columns.Bits[i]), w.last[key]
+		value := math.Float64frombits(w.columns.Bits[i])
+		before := w.last[key]
 		w.last[key] = value
 		if before < 0 {
 			continue // an initial value
@@ -164,7 +165,8 @@ func (w *watcher) count(samples []byte) error {
 		} else {
 			w.tally.missed.Add(w.ends.recordReset(before, value))
 		}
-		if at = int64(w.columns.Source[i]); w.latencyPerUpdate {
+		at = int64(w.columns.Source[i])
+		if w.latencyPerUpdate {
 			w.tally.add(1, at)
 			continue
 		}

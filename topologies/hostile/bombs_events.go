@@ -106,7 +106,8 @@ func eventBombs() []*Bomb {
 			a.Logs[0].Ranges = nil
 			for i := range uint64(45_000) {
 				r := p.events(2*i+1, 2*i+1)
-				r.Lost, r.Through = true, []uint64{math.MaxUint64, 0, 0, 0, 0, 2*i + 2}
+				r.Lost = true
+				r.Through = []uint64{math.MaxUint64, 0, 0, 0, 0, 2*i + 2}
 				a.Logs[0].Ranges = append(a.Logs[0].Ranges, r)
 			}
 		}),
@@ -132,7 +133,8 @@ func eventBombs() []*Bomb {
 		}),
 		events("event as a book", "an event with a message of 1.5 MiB that rings, and as many raw bytes", "", []string{"CopiedEvent"}, func(a *linkv1.FetchEventsResponse) {
 			e := event(a.Pieces[0].GetRange().GetLast())
-			e.Message, e.Raw = terminalEscapes(3<<19), make([]byte, 3<<19)
+			e.Message = terminalEscapes(3 << 19)
+			e.Raw = make([]byte, 3<<19)
 			a.Pieces[0].Events = []*linkv1.CopiedEvent{e}
 		}),
 		events("fields without end", "events with 50,000 fields each", "more than 256 fields", []string{"CopiedField"}, func(a *linkv1.FetchEventsResponse) {

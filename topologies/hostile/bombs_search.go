@@ -63,7 +63,8 @@ func searchBombs() []*Bomb {
 		}),
 		{Name: "counts without end", Sends: "300,000 counts of events that overflow, of sizes and times that there are not, and from all numbers on", Asks: AskCount, Aims: []string{"CountResponse", "CountedSource"},
 			count: func(p *Peer, a *linkv1.CountResponse) {
-				a.Contexts, a.Words = p.found(1, 1).GetContexts(), []string{"message"}
+				a.Contexts = p.found(1, 1).GetContexts()
+				a.Words = []string{"message"}
 				for i := range 300_000 {
 					a.Context = append(a.Context, 1)
 					a.Name = append(a.Name, 1)

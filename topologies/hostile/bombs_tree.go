@@ -67,8 +67,10 @@ func schemaBombs() []*Bomb {
 			s := &modelv1.Schema{}
 			for i := range 1000 {
 				name := fmt.Sprintf("a%d", i)
-				s.Settings, s.Variables = append(s.Settings, &modelv1.Setting{Name: "s" + name, Type: 4}), append(s.Variables, &modelv1.Variable{Name: name, Type: 3})
-				s.Functions, s.Events = append(s.Functions, &modelv1.Function{Name: name}), append(s.Events, &modelv1.EventType{Name: name})
+				s.Settings = append(s.Settings, &modelv1.Setting{Name: "s" + name, Type: 4})
+				s.Variables = append(s.Variables, &modelv1.Variable{Name: name, Type: 3})
+				s.Functions = append(s.Functions, &modelv1.Function{Name: name})
+				s.Events = append(s.Events, &modelv1.EventType{Name: name})
 			}
 			return f.flood(3000, func(n uint64) *linkv1.ProviderFrame {
 				s.Kind = fmt.Sprintf("k%d", n)

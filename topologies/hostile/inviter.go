@@ -104,7 +104,8 @@ func inviterBombs() []*Bomb {
 		joined("inviter of many roots", "an answer to who joins with 60,000 roots and 60,000 patterns", "more than 64 roots", func(r *linkv1.RedeemResponse) {
 			r.Terms = &linkv1.ExportTerms{Root: "/../x"}
 			for range 60_000 {
-				r.Roots, r.Terms.Patterns = append(r.Roots, []byte{1}), append(r.Terms.Patterns, "/**")
+				r.Roots = append(r.Roots, []byte{1})
+				r.Terms.Patterns = append(r.Terms.Patterns, "/**")
 			}
 		}),
 		joined("inviter whose name rings", "an answer to who joins with a name of 1 MiB that rings", "segment", func(r *linkv1.RedeemResponse) { r.Name = terminalEscapes(1 << 20) }),

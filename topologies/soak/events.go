@@ -45,7 +45,8 @@ func (w *world) runFaults(ctx context.Context, lasts time.Duration) {
 	until := time.Now().Add(lasts)
 	for time.Now().Before(until) && ctx.Err() == nil {
 		maxLength := max(min(15*time.Second, lasts/2), 2*time.Second)
-		d, length := w.pickDisturbance(), time.Second+time.Duration(w.random.Int64N(int64(maxLength)))
+		d := w.pickDisturbance()
+		length := time.Second + time.Duration(w.random.Int64N(int64(maxLength)))
 		if w.cfg.disturbanceLength > 0 {
 			length = w.cfg.disturbanceLength
 		}
@@ -72,7 +73,8 @@ func (w *world) pickDisturbance() disturbance {
 	}
 	at := w.random.IntN(total)
 	for _, d := range candidates {
-		if at -= d.weight; at < 0 {
+		at -= d.weight
+		if at < 0 {
 			return d
 		}
 	}

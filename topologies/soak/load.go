@@ -75,7 +75,8 @@ func (w *world) viewsOf(owner int) []view {
 const requestInterval = 300 * time.Millisecond
 
 func (w *world) write(ctx context.Context, owner int, random *rand.Rand) {
-	views, writes := w.viewsOf(owner), w.oracle.written[owner]
+	views := w.viewsOf(owner)
+	writes := w.oracle.written[owner]
 	for ctx.Err() == nil {
 		v := views[random.IntN(len(views))]
 		value := writes.next()

@@ -69,7 +69,8 @@ func (p *plan) views() []view {
 		frontier := []view{{owner: owner, viewer: owner}}
 		for len(frontier) > 0 {
 			v := frontier[0]
-			frontier, all = frontier[1:], append(all, v)
+			frontier = frontier[1:]
+			all = append(all, v)
 			for i, e := range p.edges {
 				if e.provider == v.viewer {
 					frontier = append(frontier, view{owner, e.consumer, "/from/" + p.names[e.provider] + v.prefix, append(slices.Clone(v.route), i)})

@@ -88,7 +88,8 @@ func trendOf(samples []sample, r rule) trend {
 	if len(slopes) == 0 {
 		return t
 	}
-	t.perHour, t.rising = median(slopes), rising/float64(len(slopes))
+	t.perHour = median(slopes)
+	t.rising = rising / float64(len(slopes))
 	grown := t.perHour * t.span.Hours()
 	t.grows = grown > math.Max(r.minGrowth, r.share*t.median) && t.rising > risingShare
 	return t

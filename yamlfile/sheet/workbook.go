@@ -82,7 +82,8 @@ func (w workbook) onlyTable(names, columns []string, fits func(*model.Sheet) boo
 		wideEnough := len(columns) > 0 || len(table.Header) > 1
 		accepted := wideEnough && (fits == nil || fits(table))
 		if accepted && !slices.ContainsFunc(columns, func(c string) bool { return table.Find(c) == nil }) {
-			chosen, tables = text, append(tables, name)
+			chosen = text
+			tables = append(tables, name)
 		}
 	}
 	switch len(tables) {
@@ -106,7 +107,9 @@ func (w workbook) cells(sheet string, stored bool) (all [][]string, width int, e
 		if err != nil {
 			return nil, 0, err
 		}
-		if all, width = append(all, row), max(width, len(row)); len(row) > 0 && len(all)*width > maxCells || len(all) > excelize.TotalRows {
+		all = append(all, row)
+		width = max(width, len(row))
+		if len(row) > 0 && len(all)*width > maxCells || len(all) > excelize.TotalRows {
 			return nil, 0, fmt.Errorf("the sheet %q has more than %d cells", sheet, maxCells)
 		}
 	}

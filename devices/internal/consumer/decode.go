@@ -56,7 +56,8 @@ func (b *Batch) decode(r *Record) ([]model.Event, error) {
 		if err := r.fit(&events[i]); err != nil {
 			return nil, err
 		}
-		if size += events[i].Size(); size > maxRecordBytes {
+		size += events[i].Size()
+		if size > maxRecordBytes {
 			return nil, errors.New("its events have more than 4 MiB")
 		}
 	}

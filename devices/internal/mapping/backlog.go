@@ -93,7 +93,8 @@ func Order(objects []*Content, stamp *Point, now model.Time) []int {
 	if len(objects) == 1 {
 		return []int{0}
 	}
-	indexes, rank := make([]int, len(objects)), make([]model.Time, len(objects))
+	indexes := make([]int, len(objects))
+	rank := make([]model.Time, len(objects))
 	for i, object := range objects {
 		indexes[i], rank[i] = i, now
 		if w, err := (When{At: now}).In(object, stamp, now); err == nil && time.Duration(now-w.At) > backlogAge {

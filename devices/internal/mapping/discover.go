@@ -121,7 +121,8 @@ func (g *group) declare(fields []Field) (err error) {
 		if variable.Name != f.name() {
 			variable.Description = Clip(f.name())
 		}
-		grown.Variables, g.last = append(grown.Variables, variable), append(g.last, devices.Update{})
+		grown.Variables = append(grown.Variables, variable)
+		g.last = append(g.last, devices.Update{})
 	}
 	if len(grown.Variables) > len(g.schema.Variables) {
 		g.schema = grown

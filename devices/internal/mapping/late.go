@@ -100,7 +100,8 @@ func (w When) Advance(to devices.Publisher, last *devices.Update, u devices.Upda
 	if !w.Present {
 		valid = cmp.Or(valid, lateAfter)
 	}
-	if *last = u; w.Timed && valid > 0 && time.Duration(now-w.At) > valid {
+	*last = u
+	if w.Timed && valid > 0 && time.Duration(now-w.At) > valid {
 		r.Standing = devices.Outdated
 		expire(last, now, valid)
 	}

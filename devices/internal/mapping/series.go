@@ -88,7 +88,8 @@ func (p *Point) CheckSeries(text string, f Format) {
 		p.series = &Series{name: text}
 	default:
 		name, tags, ok := lineprotocol.Series(text)
-		if p.series = (&Series{name, tags}); !ok {
+		p.series = (&Series{name, tags})
+		if !ok {
 			p.Source.Fault("series", "write it as in line protocol, like 'cpu,cpu=cpu-total'", "%.80q is not a series", text)
 		}
 	}

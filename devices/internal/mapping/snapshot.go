@@ -200,7 +200,8 @@ func distinct(rows []Row) error {
 }
 
 func (s *Snapshot) place(to devices.Publisher, t *snapshotTable, list []Row) error {
-	rows, batches := make([]devices.Row, len(list)), make([][]devices.Update, len(list))
+	rows := make([]devices.Row, len(list))
+	batches := make([][]devices.Update, len(list))
 	label := t.schema.VariableIndex(t.Label)
 	for i, row := range list {
 		rows[i] = devices.Row{Name: row.Name, Schema: t.schema}

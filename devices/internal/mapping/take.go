@@ -60,7 +60,8 @@ func (v *View) takeEach(publish devices.Publisher, m Message, records []*Content
 		defer v.withdrawUnseen(publish, &m)
 	}
 
-	problems, now := make([]error, len(records)), model.TimeOf(time.Now())
+	problems := make([]error, len(records))
+	now := model.TimeOf(time.Now())
 	m.origin = OriginOf(records, v.stamp, now, m.Redelivered)
 	for _, i := range Order(records, v.stamp, now) {
 		m.content = records[i]
@@ -134,7 +135,9 @@ func (v *View) takePoints(publish devices.Publisher, m Message, now model.Time) 
 		if !p.isIn(m.Key) {
 			continue
 		}
-		value, quality, ok := model.Value{}, Unsupported, true
+		value := model.Value{}
+		quality := Unsupported
+		ok := true
 		if !p.Silent(m.content) {
 			value, quality, ok = p.Value(m.content)
 		} else if !m.isWholeState() {
@@ -174,7 +177,8 @@ func (b *batch) add(name string, last *devices.Update, value model.Value, qualit
 		quality = quality.Worse(model.QualityStale)
 	}
 	r := b.m.when.Advance(b.to, last, devices.Update{Variable: last.Variable, Value: value, Quality: quality}, valid, b.now)
-	b.readings, b.names = append(b.readings, r), append(b.names, name)
+	b.readings = append(b.readings, r)
+	b.names = append(b.names, name)
 	if r.Standing != devices.Superseded || b.m.Complete { // the answer to a poll also ends a failure
 		b.live = append(b.live, *last)
 	}

@@ -68,7 +68,8 @@ func NewView(in Profiles, base *model.Schema, profile string, staleAfter time.Du
 	}
 	v.format = v.layout.format
 	v.stamp = v.layout.time
-	v.shape, v.last = p.Schema(base), make([]devices.Update, len(v.layout.points))
+	v.shape = p.Schema(base)
+	v.last = make([]devices.Update, len(v.layout.points))
 	for i := range v.last {
 		v.last[i].Variable = len(base.Variables) + i
 	}

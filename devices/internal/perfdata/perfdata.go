@@ -99,7 +99,8 @@ var nextItem = lazyregexp.New(`[,;]('|[^,;=]*=)`)
 func (p *parser) parseItems(number int, line string, offset int) {
 	for {
 		rest := strings.TrimLeft(line[offset:], " ,;|")
-		if offset = len(line) - len(rest); rest == "" {
+		offset = len(line) - len(rest)
+		if rest == "" {
 			return
 		}
 		found := itemPattern.FindStringSubmatch(rest)

@@ -216,7 +216,8 @@ func (d *Device) serveEventInformation(r Request) *wire.APDU {
 			wire.Group(3, o.properties[wire.EventTimeStamps]...), o.first(NotifyType).In(4),
 			wire.Bits(transitions, allTransitions).In(5), wire.Group(6, d.classOf(o).properties[Priority]...),
 		}
-		if space -= len(wire.Encode(summary...)); space < 0 && len(page) > 0 {
+		space -= len(wire.Encode(summary...))
+		if space < 0 && len(page) > 0 {
 			return r.Ack(wire.Group(0, page...), wire.Bool(true).In(1))
 		}
 		page = append(page, summary...)

@@ -109,7 +109,8 @@ func (o *object) rangeOf(args wire.List, oldest int) (start int, count int64) {
 func (o *object) take(start int, count int64, space int) (taken []int, flags uint64) {
 	step := min(1, max(-1, count))
 	for i := start; count != 0 && i >= 0 && i < len(o.records); i += int(step) {
-		if space -= len(wire.Encode(o.records[i].fields...)); space < 0 {
+		space -= len(wire.Encode(o.records[i].fields...))
+		if space < 0 {
 			flags |= moreItems
 			break
 		}

@@ -159,7 +159,8 @@ func (s *Statement) Fetch(v *Values, rows, size int) (more bool, err error) {
 	for pending := C.int(0); ; pending = 1 {
 		f := C.fetch(s.handle, pending, cellsOf(v.cells[len(v.cells):]), C.int(rows),
 			bytesOf(v.data), C.size_t(len(v.data)), C.size_t(cap(v.data)), C.size_t(size))
-		v.cells, v.data = v.cells[:len(v.cells)+int(f.rows)*columns], v.data[:f.used]
+		v.cells = v.cells[:len(v.cells)+int(f.rows)*columns]
+		v.data = v.data[:f.used]
 		switch {
 		case f.result == C.DONE:
 			return false, nil

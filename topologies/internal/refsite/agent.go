@@ -187,7 +187,8 @@ func (r *response) fill(q request, objects []Object, now time.Time) (status uint
 				at++
 			}
 		}
-		if next[i] = at; q.version == 0 && at == len(objects) {
+		next[i] = at
+		if q.version == 0 && at == len(objects) {
 			return statusNoSuchName, i + 1
 		}
 	}

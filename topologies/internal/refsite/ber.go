@@ -48,7 +48,8 @@ func (e *elements) next() (tag byte, content []byte) {
 	}
 	length, at := int(b[1]), 2
 	if length >= 0x80 {
-		if at += length - 0x80; at == 2 || at > min(len(b), 6) {
+		at += length - 0x80
+		if at == 2 || at > min(len(b), 6) {
 			e.bad = true
 			return 0, nil
 		}

@@ -75,7 +75,8 @@ func (d *Device) routerObjects(m *mib) {
 	const active, established, start = 3, 6, 2
 	m.row("1.3.6.1.2.1.15", 0, cells{1: "\x10", 2: 64496, 4: d.ip})
 	for i, address := range []string{BGPDown.Part(), "192.0.2.5"} {
-		peer, down := netip.MustParseAddr(address), i == 0 && d.has(BGPDown)
+		peer := netip.MustParseAddr(address)
+		down := i == 0 && d.has(BGPDown)
 		m.row("1.3.6.1.2.1.15.3.1", peer, cells{
 			1: pick(down, netip.IPv4Unspecified(), peer), 2: pick(down, active, established), 3: start, 4: pick(down, 0, 4), 5: peer.Next(), 7: peer, 9: 64500 + i,
 			10: d.counter(10, 2), 11: d.counter(11, 0.01), 14: pick(down, "\x04\x00", "\x00\x00"), 15: number(tagCounter32, 1),

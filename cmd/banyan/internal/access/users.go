@@ -184,7 +184,8 @@ cluster, stop and use any one member: if the others have a leader, it takes effe
 				return err
 			}
 			defer stop()
-			password, address := server.DrawPassword(), model.Address{Path: path, Name: "password"}
+			password := server.DrawPassword()
+			address := model.Address{Path: path, Name: "password"}
 			maybeStored, err := cli.AskWithSecret(ctx, client, "set", address, client.Trees.Set, &apiv1.SetRequest{Address: address.String(), Value: structpb.NewStringValue(password)})
 			if !maybeStored {
 				return err

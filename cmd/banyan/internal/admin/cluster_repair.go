@@ -111,7 +111,8 @@ The API certificate gets the new hosts once there is a leader.`,
 			if dir == "" {
 				return cli.Usagef(cmd, "give --dir DIR")
 			}
-			move.File, move.Addresses = filepath.Join(dir, configName), map[string]string{}
+			move.File = filepath.Join(dir, configName)
+			move.Addresses = map[string]string{}
 			for _, arg := range args {
 				name, address, paired := strings.Cut(arg, "=")
 				if _, twice := move.Addresses[name]; !paired || twice {

@@ -34,7 +34,9 @@ In a cluster, the profile is the leader's.`,
   banyan pprof goroutine --text`,
 		Args: cobra.ExactArgs(1), ValidArgs: names,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			name, query, suffix := args[0], url.Values{}, ".pprof"
+			name := args[0]
+			query := url.Values{}
+			suffix := ".pprof"
 			switch recorded := slices.Contains(recordedProfiles, name); {
 			case !slices.Contains(names, name):
 				return cli.Usagef(cmd, "there is no profile %.40q; use one of %s", name, strings.Join(names, ", "))

@@ -103,7 +103,8 @@ func restore(c *cli.Invocation, cmd *cobra.Command, file string, fetch *server.F
 			return cli.WithOp("fetch the backup", err)
 		}
 		token, _ := pki.ParseToken(fetch.Token) // it has just worked
-		r.Holder, r.HolderAddresses = token.Node.String(), token.Addresses
+		r.Holder = token.Node.String()
+		r.HolderAddresses = token.Addresses
 	}
 	var done backup.Restored
 	err := cli.ExposedKeys.While(cmd.Context(), func() (err error) {

@@ -238,7 +238,8 @@ func (s *setupRun) joinInviter(ctx context.Context, client *cli.Client, given cl
 		s.Note("The node is not linked yet. Fix the cause below, then run this command again.")
 		return err
 	}
-	link, peer := cli.Result(answer, "link"), cli.Result(answer, "peer")
+	link := cli.Result(answer, "link")
+	peer := cli.Result(answer, "peer")
 	for state := (&apiv1.GetRequest{Address: cli.LinksPath.String() + "/" + link + ":state"}); ; {
 		if got, _ := client.Trees.Get(client.Prove(ctx), state); got.GetValue().GetStringValue() == "up" {
 			break

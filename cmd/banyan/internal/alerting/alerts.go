@@ -55,7 +55,8 @@ func listAlerts(c *cli.Invocation, cmd *cobra.Command, q *apiv1.ListAlertsReques
 		if err != nil {
 			return err
 		}
-		all, q.After = append(all, page.GetAlerts()...), page.GetNext()
+		all = append(all, page.GetAlerts()...)
+		q.After = page.GetNext()
 		leftOut = append(leftOut, page.GetLeftOut()...)
 	}
 	defer c.NoteLeftOut(leftOut)

@@ -42,7 +42,8 @@ For a device, a note names the classes of parts that nothing watches.`,
 						return err
 					}
 					page := cli.TableOf(answer, "checks")
-					if listed += len(page.Rows); !c.JSON {
+					listed += len(page.Rows)
+					if !c.JSON {
 						addChecks(t, &page)
 					} else if err := printChecks(c, &page); err != nil {
 						return err

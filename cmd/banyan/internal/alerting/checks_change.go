@@ -231,11 +231,13 @@ func printOverrides(ctx context.Context, c *cli.Invocation, client *cli.Client, 
 		if err != nil {
 			return err
 		}
-		cells, form := []string{e.GetPath()}, map[string]any{"override": e.GetPath()}
+		cells := []string{e.GetPath()}
+		form := map[string]any{"override": e.GetPath()}
 		for _, name := range names {
 			r, _ := cli.ReadingOf(info, name)
 			text := cli.CellText(r.GetType(), r.GetValue())
-			if cells = append(cells, cli.OrDash(text)); text != "" {
+			cells = append(cells, cli.OrDash(text))
+			if text != "" {
 				form[name] = cli.ValueJSON(r.GetType(), r.GetValue())
 			}
 		}

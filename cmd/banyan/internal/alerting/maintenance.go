@@ -144,7 +144,8 @@ func (o *windowOutcomes) add(verb, path string, request *apiv1.RequestInfo, done
 	switch {
 	case err != nil:
 	case request != nil && request.GetFate() != model.FateDone.String():
-		if err = o.PrintQueued(request); cli.OutcomeCode(request) == cli.ExitQueued {
+		err = o.PrintQueued(request)
+		if cli.OutcomeCode(request) == cli.ExitQueued {
 			o.queued, err = err, nil
 		}
 	case o.JSON:

@@ -111,7 +111,8 @@ func cancelWindows(ctx context.Context, client *cli.Client, name string, o *wind
 			return 0, err
 		}
 		for _, r := range page.GetRequests() {
-			if q.After = r.GetId(); r.GetOperation() == "create" && isWindow(r.GetPath(), name) && strings.HasSuffix(path.Dir(r.GetPath()), "/maintenance") {
+			q.After = r.GetId()
+			if r.GetOperation() == "create" && isWindow(r.GetPath(), name) && strings.HasSuffix(path.Dir(r.GetPath()), "/maintenance") {
 				_, err := cli.AskPage(ctx, client, "cancel", model.Address{}, client.Trees.CancelRequest, &apiv1.CancelRequestRequest{Id: r.GetId()})
 				o.add("cancelled", r.GetPath(), nil, cli.DoneJSON{Mirrored: true}, err)
 				count++

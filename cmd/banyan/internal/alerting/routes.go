@@ -101,7 +101,8 @@ func testRoutes(ctx context.Context, c *cli.Invocation, client *cli.Client, give
 			missing = append(missing, via[len(via)-1])
 			continue
 		}
-		rows, reason := cli.TableOf(answer, "channels"), cli.Result(answer, "reason")
+		rows := cli.TableOf(answer, "channels")
+		reason := cli.Result(answer, "reason")
 		if len(rows.Rows) == 0 {
 			c.Note("%s does not send it: %s", path, cli.Clean(reason))
 		}

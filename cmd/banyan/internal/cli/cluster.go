@@ -54,7 +54,8 @@ func (s *ClusterStatus) Add(m MemberJSON) {
 	if m.State == "" { // from an older leader
 		m.State = map[bool]string{true: failover.StateUp, false: failover.StateDown}[m.Up]
 	}
-	if s.Members = append(s.Members, m); m.Role == failover.RoleLeader {
+	s.Members = append(s.Members, m)
+	if m.Role == failover.RoleLeader {
 		s.Leader = m.Member
 	}
 }

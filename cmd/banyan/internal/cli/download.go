@@ -113,7 +113,8 @@ func decodeHTTPError(op string, answer *http.Response) error {
 	case http.StatusForbidden:
 		e.Kind = model.KindDenied
 	case http.StatusNotFound:
-		e.Kind, e.Remedy = model.KindUnsupported, "the node's version may be too old for this"
+		e.Kind = model.KindUnsupported
+		e.Remedy = "the node's version may be too old for this"
 	}
 	if json.Unmarshal(raw, &p) == nil && p.Detail != "" {
 		e.Detail, e.Remedy = p.Detail, p.Remedy
@@ -176,7 +177,8 @@ func (client *Client) Exchange(ctx context.Context, op, method, route string, bo
 		} else if content, err = io.ReadAll(answer.Body); err != nil {
 			err = client.downloadError(ctx, op, err)
 		}
-		if _ = answer.Body.Close(); renew || answer.StatusCode != http.StatusUnauthorized {
+		_ = answer.Body.Close()
+		if renew || answer.StatusCode != http.StatusUnauthorized {
 			return content, answer.Header, err
 		}
 	}

@@ -90,7 +90,8 @@ func (c *Invocation) printReport(content []byte, headed bool) error {
 		}
 		t, headings := &Table{}, []string{}
 		for _, column := range section.Columns {
-			if headings = append(headings, strings.ToUpper(column.Name)); column.Unit != "" {
+			headings = append(headings, strings.ToUpper(column.Name))
+			if column.Unit != "" {
 				headings[len(headings)-1] += " (" + column.Unit + ")"
 			}
 		}

@@ -105,13 +105,15 @@ func compareNatural(a, b string) int {
 	const digits = "0123456789"
 	a, b = strings.ToLower(a), strings.ToLower(b)
 	for a != "" && b != "" {
-		i, j := len(a)-len(strings.TrimLeft(a, digits)), len(b)-len(strings.TrimLeft(b, digits))
+		i := len(a) - len(strings.TrimLeft(a, digits))
+		j := len(b) - len(strings.TrimLeft(b, digits))
 		if i == 0 || j == 0 {
 			i, j = 1, 1
 		}
 		x, y := a[:i], b[:j]
 		if i > 1 || j > 1 {
-			x, y = strings.TrimLeft(x, "0"), strings.TrimLeft(y, "0")
+			x = strings.TrimLeft(x, "0")
+			y = strings.TrimLeft(y, "0")
 		}
 		if order := cmp.Or(cmp.Compare(len(x), len(y)), cmp.Compare(x, y)); order != 0 {
 			return order

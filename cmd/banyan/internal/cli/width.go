@@ -43,7 +43,8 @@ func Cut(text string, maxWidth int) string {
 	}
 	columns := 0
 	for at, r := range text {
-		if columns += width(string(r)); columns > maxWidth-1 {
+		columns += width(string(r))
+		if columns > maxWidth-1 {
 			return text[:at] + "…"
 		}
 	}

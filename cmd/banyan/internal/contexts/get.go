@@ -105,10 +105,12 @@ func printContext(c *cli.Invocation, info *apiv1.ContextInfo) error {
 	}
 	t = &cli.Table{}
 	for _, s := range info.GetSettings() {
-		r, marks := cli.Reading{Reading: s.GetReading()}, []string{s.GetRight()}
+		r := cli.Reading{Reading: s.GetReading()}
+		marks := []string{s.GetRight()}
 		value := r.Short(60)
 		if s.GetSecret() {
-			value, marks = "(secret)", append(marks, "secret")
+			value = "(secret)"
+			marks = append(marks, "secret")
 		}
 		if s.GetLocal() {
 			marks = append(marks, "local")

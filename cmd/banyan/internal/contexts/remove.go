@@ -47,7 +47,8 @@ func newRemove(c *cli.Invocation) *cobra.Command {
 			if err != nil {
 				// The node's hint cannot name the flag, since the console and the REST API show it too.
 				if refused := (*model.Error)(nil); errors.As(err, &refused) && model.HasCode(refused, model.CodeHasChildren) {
-					refused.Detail, refused.Remedy = "it has children", "add --below to remove them too"
+					refused.Detail = "it has children"
+					refused.Remedy = "add --below to remove them too"
 				}
 				return err
 			}

@@ -29,7 +29,8 @@ func channelsInUse(ctx context.Context, client *cli.Client, path model.Path, bel
 			if err != nil {
 				return warnings
 			}
-			after, warnings = child.Base(), append(warnings, channelsInUse(ctx, client, child, entry.GetParent())...)
+			after = child.Base()
+			warnings = append(warnings, channelsInUse(ctx, client, child, entry.GetParent())...)
 		}
 	}
 	return warnings

@@ -172,8 +172,10 @@ func showEvents(ctx context.Context, c *cli.Invocation, client *cli.Client, q *a
 		if err != nil {
 			return err
 		}
-		found, damaged = append(found, answer.GetEvents()...), damaged+answer.GetDamaged()
-		if q.After = answer.GetCursor(); q.GetAfter() == "" || limit > 0 && len(found) >= limit {
+		found = append(found, answer.GetEvents()...)
+		damaged = damaged + answer.GetDamaged()
+		q.After = answer.GetCursor()
+		if q.GetAfter() == "" || limit > 0 && len(found) >= limit {
 			break
 		}
 	}

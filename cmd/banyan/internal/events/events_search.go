@@ -138,7 +138,8 @@ func searchAll(ctx context.Context, client *cli.Client, q *apiv1.SearchRequest, 
 			gaps.missing = append(slices.DeleteFunc(gaps.missing, func(before *apiv1.MissingNode) bool { return before.GetId() == m.GetId() }), m)
 		}
 		gaps.others, gaps.damaged = max(gaps.others, answer.GetMoreMissing()), gaps.damaged+answer.GetDamaged()
-		if q.After = answer.GetCursor(); q.GetAfter() == "" || f.limit > 0 && found >= f.limit {
+		q.After = answer.GetCursor()
+		if q.GetAfter() == "" || f.limit > 0 && found >= f.limit {
 			return gaps, nil
 		}
 	}

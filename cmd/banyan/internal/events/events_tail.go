@@ -56,7 +56,8 @@ func tailEvents(ctx context.Context, c *cli.Invocation, q *apiv1.TailRequest, co
 			if err := printEvents(c, events, false); err != nil {
 				return err
 			}
-			if shown += len(events); count > 0 && shown == count {
+			shown += len(events)
+			if count > 0 && shown == count {
 				return cli.ErrStreamDone
 			}
 		}

@@ -80,7 +80,8 @@ func allPages(ctx context.Context, client *cli.Client, function model.Address, n
 		}
 		page := cli.TableOf(answer, name)
 		page.Rows = append(all.Rows, page.Rows...)
-		if all, offset = page, cli.Result(answer, "next"); offset == "" {
+		all, offset = page, cli.Result(answer, "next")
+		if offset == "" {
 			break
 		}
 	}

@@ -88,7 +88,8 @@ func (f *assignFlags) edits(ctx context.Context, cmd *cobra.Command, client *cli
 		if err == nil {
 			err = put(stored, "device-profile", map[string]string{"source": source})
 		}
-		if names = append(names, name); err != nil {
+		names = append(names, name)
+		if err != nil {
 			return nil, err
 		}
 	}

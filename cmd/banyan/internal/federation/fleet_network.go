@@ -42,7 +42,8 @@ func newNetworkTest(c *cli.Invocation, use, short, examplePort string) *cobra.Co
 			return err
 		}
 
-		steps, summary := cli.TableOf(answer, "steps"), cli.Result(answer, "summary")
+		steps := cli.TableOf(answer, "steps")
+		summary := cli.Result(answer, "summary")
 		switch {
 		case c.JSON:
 			err = c.PrintRows(&steps)

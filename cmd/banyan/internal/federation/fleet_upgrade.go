@@ -168,7 +168,9 @@ func (u *fleetUpgrade) show(ctx context.Context) error {
 		return err
 	}
 
-	t, sites, upgraded := &cli.Table{}, []map[string]string{}, 0
+	t := &cli.Table{}
+	sites := []map[string]string{}
+	upgraded := 0
 	t.Add("SITE", "VERSION", "STATE", "DETAIL")
 	for i := range rows.Rows {
 		site := map[string]string{}

@@ -254,7 +254,8 @@ The command waits a few seconds for the link to come up, and says why if it does
 			if err != nil {
 				return err
 			}
-			link, peer := cli.Result(answer, "link"), cli.Result(answer, "peer")
+			link := cli.Result(answer, "link")
+			peer := cli.Result(answer, "peer")
 			timeout := newLinkTimeout
 			if parsed.Again {
 				timeout = renewedLinkTimeout

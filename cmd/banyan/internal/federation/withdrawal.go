@@ -37,7 +37,8 @@ Without --yes, the command only says what would be deleted, and exits with 1.`,
 
 			given, outcome := cli.Named{}, "would purge"
 			if yes && !dryRun {
-				given, outcome = cli.Named{Texts: cli.Texts("confirm", "true")}, "purged"
+				given = cli.Named{Texts: cli.Texts("confirm", "true")}
+				outcome = "purged"
 			}
 			address := model.Address{Path: path, Name: "purge"}
 			answer, err := client.Call(ctx, address, given)

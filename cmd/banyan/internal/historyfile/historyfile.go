@@ -188,7 +188,8 @@ func FirstBatch(samples []Sample) int {
 		if i > 0 && !s.at.Truncate(time.Hour).Equal(samples[i-1].at.Truncate(time.Hour)) {
 			hour = i
 		}
-		if size += 64 + len(s.Wire.GetValue().GetStringValue()); i == maxSamples || i > 0 && size > maxBytes {
+		size += 64 + len(s.Wire.GetValue().GetStringValue())
+		if i == maxSamples || i > 0 && size > maxBytes {
 			return cmp.Or(hour, i)
 		}
 	}

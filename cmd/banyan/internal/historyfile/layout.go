@@ -219,7 +219,8 @@ func (r *reader) findTimes() (err error) {
 	if slices.ContainsFunc(r.rows, func(row []model.Cell) bool { return hasClock(row[r.time].Text) }) || len(clocks) == 0 {
 		return nil
 	}
-	if r.clock = clocks[0]; len(clocks) > 1 {
+	r.clock = clocks[0]
+	if len(clocks) > 1 {
 		return invalidRow(r.table.Header, "the columns %s all have times of day: choose one, like --time-column %q", r.quotedNames(clocks), r.table.Header[r.time].Text+","+r.table.Header[clocks[1]].Text)
 	}
 	if days, _ := r.distinct(r.time); len(days) == len(r.rows) && !slices.Contains(named, r.clock) { // it may be a duration
@@ -299,7 +300,8 @@ func (r *reader) distinct(column int) (texts []string, second []model.Cell) {
 	seen := map[string]bool{}
 	for _, row := range r.rows {
 		if text := row[column].Text; !seen[text] {
-			if seen[text], texts = true, append(texts, text); len(texts) == 2 {
+			seen[text], texts = true, append(texts, text)
+			if len(texts) == 2 {
 				second = row
 			}
 		}

@@ -140,7 +140,8 @@ func (r *reader) readQuality(row []model.Cell) (level, reason string, err error)
 		reason = map[uint32]string{0x04: "not-configured", 0x08: "no-response", 0x0c: "device-error", 0x10: "device-error", 0x18: "no-response", 0x1c: "disabled", 0x44: "stale", 0x54: "out-of-range"}[code&0xfc]
 	case r.QualityCodes == opcUA && validStatusCode:
 		r.note("Quality codes are those of OPC UA.")
-		if level = [4]string{good, uncertain, bad, bad}[code>>30]; code>>16 == 0xa5 { // Good_NoData
+		level = [4]string{good, uncertain, bad, bad}[code>>30]
+		if code>>16 == 0xa5 { // Good_NoData
 			level = gap
 		}
 	}

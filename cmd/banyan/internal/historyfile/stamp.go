@@ -86,7 +86,8 @@ func parseStamp(text string) (s stamp, ok bool) {
 	text = weekday.ReplaceAllString(normalizeText(text), "")
 	rest := ""
 	if m := numericDate.FindStringSubmatch(text); m != nil {
-		s.date, rest = [3]int{atoi(m[1]), atoi(m[3]), atoi(m[4])}, m[5]
+		s.date = [3]int{atoi(m[1]), atoi(m[3]), atoi(m[4])}
+		rest = m[5]
 		switch {
 		case len(m[1]) == 4:
 			s.orders = []string{"ymd"}
@@ -100,11 +101,16 @@ func parseStamp(text string) (s stamp, ok bool) {
 			s.orders = []string{"dmy", "mdy", "ymd"}
 		}
 	} else if m := compactDate.FindStringSubmatch(text); m != nil { // as Unix milliseconds, it would be in 1976
-		if s.date, s.orders = [3]int{atoi(m[1]), atoi(m[2]), atoi(m[3])}, []string{"ymd"}; m[4] != "" {
+		s.date = [3]int{atoi(m[1]), atoi(m[2]), atoi(m[3])}
+		s.orders = []string{"ymd"}
+		if m[4] != "" {
 			rest = strings.TrimSuffix(m[4]+":"+m[5]+":"+m[6], ":") + m[7]
 		}
 	} else if m := dayFirst.FindStringSubmatch(text); m != nil && monthOf(m[2]) > 0 {
-		if s.date, s.orders, rest = [3]int{atoi(m[1]), monthOf(m[2]), atoi(m[3])}, []string{"dmy", defaultOrderMark, "ymd"}, m[4]; len(m[1]) == 4 {
+		s.date = [3]int{atoi(m[1]), monthOf(m[2]), atoi(m[3])}
+		s.orders = []string{"dmy", defaultOrderMark, "ymd"}
+		rest = m[4]
+		if len(m[1]) == 4 {
 			s.orders = []string{"ymd"}
 		} else if len(m[3]) == 4 {
 			s.orders = []string{"dmy"}

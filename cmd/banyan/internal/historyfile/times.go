@@ -77,7 +77,8 @@ func (r *reader) readTimes() ([]time.Time, error) {
 	later := make([]time.Time, len(stamps)) // the second instant of a time in a repeated hour
 	zones := map[string]*time.Location{}
 	for i, s := range stamps {
-		if times[i] = s.instant; !s.instant.IsZero() {
+		times[i] = s.instant
+		if !s.instant.IsZero() {
 			continue
 		}
 		day, valid := s.day(map[bool]string{true: s.orders[0], false: order}[len(s.orders) == 1])
@@ -107,7 +108,8 @@ func (r *reader) chooseOrder(stamps []stamp) (string, error) {
 		if len(s.orders) < 2 {
 			continue
 		}
-		if ambiguous = true; r.DateOrder == "" && s.orders[1] == defaultOrderMark {
+		ambiguous = true
+		if r.DateOrder == "" && s.orders[1] == defaultOrderMark {
 			s.orders = s.orders[:1]
 		}
 		orders = slices.DeleteFunc(orders, func(order string) bool {
@@ -142,7 +144,8 @@ func (r *reader) checkHeaderZone(stamps []stamp) error {
 	if m == nil && normalizeName(r.table.Header[column].Text) == "localtime" {
 		m = []string{"", "local"}
 	}
-	where, line := "the column "+r.quotedName(column), r.table.Header[0].Line
+	where := "the column " + r.quotedName(column)
+	line := r.table.Header[0].Line
 	for i, title := range r.titles {
 		if stated := titleZone.FindStringSubmatch(title); m == nil && stated != nil {
 			m, where, line = stated, "the file", i+1
@@ -268,7 +271,8 @@ func rowsAfterChange(times []time.Time, rows []int) (second []int, settled bool)
 			}
 		}
 		if len(jumps) == 1 {
-			if fits, second = fits+1, rows[jumps[0]:]; direction < 0 {
+			fits, second = fits+1, rows[jumps[0]:]
+			if direction < 0 {
 				second = rows[:jumps[0]]
 			}
 		}

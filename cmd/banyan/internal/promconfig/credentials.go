@@ -47,8 +47,10 @@ type httpAuth struct {
 }
 
 func (j *job) authOf(s, tls *section) httpAuth {
-	basic, authorization := s.section("basic_auth"), s.section("authorization")
-	bearer, credentials := secretOf(s, "bearer_token"), secretOf(authorization, "credentials")
+	basic := s.section("basic_auth")
+	authorization := s.section("authorization")
+	bearer := secretOf(s, "bearer_token")
+	credentials := secretOf(authorization, "credentials")
 	c := httpAuth{
 		user: j.contentOf(secretOf(basic, "username"), basic.start), password: secretOf(basic, "password"),
 		token: cmp.Or(credentials, bearer), ca: j.certificates(tls, "ca"),

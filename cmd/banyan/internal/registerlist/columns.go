@@ -169,11 +169,13 @@ func (c *converter) chooseColumn(r role) {
 	none := "" // what the answer "none" means, if that answer is offered
 	switch {
 	case len(found) == 0:
-		if found = c.hinted(r.name); r.name == "scale" {
+		found = c.hinted(r.name)
+		if r.name == "scale" {
 			none = "raw values are not scaled by a column"
 		}
 	case r.name == "offset" && len(found) == 1 && normalizeName(c.table.Header[found[0]].Text) == "offset":
-		q.Text, none = "Which column is added to the value?", "it is the offset of the address"
+		q.Text = "Which column is added to the value?"
+		none = "it is the offset of the address"
 	case r.name == "decimals" && c.has("scale"):
 		return
 	case r.name == "decimals":

@@ -88,7 +88,9 @@ func (c *converter) locateOne(p *point, numbering string) error {
 	case bits && needsRegister:
 		return fmt.Errorf("a %s is one bit", p.area)
 	case bits:
-		p.format, p.registers, p.values = "bit", 1, ""
+		p.format = "bit"
+		p.registers = 1
+		p.values = ""
 	case p.format == "bit" && p.bit < 0:
 		p.format = "uint16" // a whole register that is 0 or 1
 	case p.format == "":

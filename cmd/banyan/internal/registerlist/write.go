@@ -54,7 +54,8 @@ func nameOf(p *point, taken []string) string {
 		name = "register_" + cmp.Or(name, fmt.Sprint(p.number))
 	}
 	for base, n := name, 1; slices.Contains(taken, name); n++ {
-		if name = fmt.Sprintf("%s_%d", base, p.number); n > 1 {
+		name = fmt.Sprintf("%s_%d", base, p.number)
+		if n > 1 {
 			name += fmt.Sprint("_", n)
 		}
 	}

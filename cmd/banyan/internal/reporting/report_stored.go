@@ -119,9 +119,11 @@ func printStored(c *cli.Invocation, runs []storedReport) error {
 // saveStored downloads a run. If the node chose the file name, it cannot replace an existing file or
 // point into another folder.
 func saveStored(c *cli.Invocation, cmd *cobra.Command, path model.Path, r storedReport) error {
-	name, mode := cmd.Flag("output").Value.String(), os.O_TRUNC
+	name := cmd.Flag("output").Value.String()
+	mode := os.O_TRUNC
 	if name == "" {
-		name, mode = strings.TrimLeft(filepath.Base(cli.Clean(r.File)), "."), os.O_EXCL
+		name = strings.TrimLeft(filepath.Base(cli.Clean(r.File)), ".")
+		mode = os.O_EXCL
 	} else if given := filepath.Ext(name); given != "" && !strings.EqualFold(given, filepath.Ext(r.File)) {
 		return cli.Usagef(cmd, "the run is stored as %s: give --output that extension", cli.Clean(filepath.Ext(r.File)))
 	}
@@ -143,7 +145,8 @@ func saveStored(c *cli.Invocation, cmd *cobra.Command, path model.Path, r stored
 	if !r.Complete {
 		c.Note("Incomplete: the report lists what it lacks.")
 	}
-	if r.File = name; c.JSON {
+	r.File = name
+	if c.JSON {
 		return c.PrintJSON(r)
 	}
 	return c.Printf("saved %s\n", name)

@@ -123,7 +123,8 @@ func importFile(ctx context.Context, c *cli.Invocation, address model.Address, n
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	if options.hold = cmp.Or(options.hold, historyfile.DefaultHold(file.Samples).String()); options.dryRun {
+	options.hold = cmp.Or(options.hold, historyfile.DefaultHold(file.Samples).String())
+	if options.dryRun {
 		return dryImport(ctx, c, client, address, file, options)
 	}
 	for _, note := range file.Notes {

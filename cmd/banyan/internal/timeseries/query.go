@@ -117,7 +117,8 @@ func queryTable(answer *apiv1.QueryResponse) *cli.Table {
 	if present["node"] != "" {
 		delete(present, "node_id")
 	}
-	names, t := slices.Sorted(maps.Keys(present)), &cli.Table{}
+	names := slices.Sorted(maps.Keys(present))
+	t := &cli.Table{}
 	row := func(label func(string) string, timestamp, value string) {
 		var cells []string
 		for _, name := range names {

@@ -56,7 +56,8 @@ func listIncidents(c *cli.Invocation, cmd *cobra.Command, q *apiv1.ListIncidents
 			return err
 		}
 		all = append(all, page.GetIncidents()...)
-		unreachable, q.After = page.GetUnreachable(), page.GetNext()
+		unreachable = page.GetUnreachable()
+		q.After = page.GetNext()
 	}
 	defer c.NoteUnsearched(unreachable)
 

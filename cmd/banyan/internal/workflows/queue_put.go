@@ -142,7 +142,8 @@ func batchLines(from io.Reader, send func(lines []string) error) error {
 			if problem := checkBody(what, line); problem != nil {
 				err = problem
 			} else if line != "" {
-				batch, size = append(batch, line), size+len(line)
+				batch = append(batch, line)
+				size = size + len(line)
 			}
 		}
 		waiting, _ := in.Peek(in.Buffered()) // cannot fail

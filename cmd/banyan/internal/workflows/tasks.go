@@ -116,7 +116,8 @@ func taskInput(c *cli.Invocation, args []string) (map[string]string, error) {
 	if len(args) < 2 {
 		return texts, nil
 	}
-	if texts["input"] = args[1]; args[1] != "-" {
+	texts["input"] = args[1]
+	if args[1] != "-" {
 		return texts, nil
 	}
 	var err error

@@ -18,7 +18,8 @@ func (t *template) addFormat(keys *fields, steps []step) ([]step, error) {
 	if at < 0 {
 		return steps, nil
 	}
-	before, csv := slices.DeleteFunc(slices.Clone(steps[:at]), step.passive), steps[at]
+	before := slices.DeleteFunc(slices.Clone(steps[:at]), step.passive)
+	csv := steps[at]
 	usual := slices.Contains([]string{"", ","}, csv.parameter(0)) && slices.Contains([]string{"", `"`}, csv.parameter(1)) && csv.parameter(2) == "1"
 	afterOneRegex := len(before) == 1 && before[0].kind == "REGEX"
 	switch {

@@ -47,7 +47,9 @@ func (tr *translator) history(t *term) value {
 	case tr.scope != nil && tr.scope != p.scope:
 		return tr.check(errScopes)
 	}
-	if tr.scope, tr.uses = p.scope, append(tr.uses, p); !slices.Contains(tr.items, p) {
+	tr.scope = p.scope
+	tr.uses = append(tr.uses, p)
+	if !slices.Contains(tr.items, p) {
 		tr.items = append(tr.items, p)
 	}
 	c := call{translator: tr, point: p, name: "vars." + p.name, parameters: make([]string, max(4, len(t.parameters)))}
@@ -97,7 +99,8 @@ func (c *call) modern(function string) value {
 		}
 		return c.compare("<=", value{cel: "abs(" + c.window("clock_offset", "#1", "") + ")"}, literal(period))
 	case "nodata": // a check is evaluated when there are data
-		if c.usesNoData = true; c.formula {
+		c.usesNoData = true
+		if c.formula {
 			return c.fail("its formula needs earlier values")
 		}
 		return truth(false)
@@ -174,7 +177,8 @@ func (c *call) latest() value {
 	switch {
 	case c.name == "value" || c.formula:
 	case c.point.substitute != nil && c.point.text:
-		v.cel, v.compound = c.name+" == null ? "+c.point.substitute.cel+" : "+v.cel, true
+		v.cel = c.name + " == null ? " + c.point.substitute.cel + " : " + v.cel
+		v.compound = true
 	case c.point.substitute != nil:
 		v = value{cel: c.name + " == null ? " + c.point.substitute.double() + " : " + v.double(), compound: true}
 	default:
@@ -257,7 +261,8 @@ func (c *call) window(function, period, test string) string {
 	// Whether a value differs from the sample before means the same at any interval.
 	dependsOnInterval := isCount || function == "sum_over" || function == "count_over"
 	if period != "#1" && dependsOnInterval {
-		if c.counted = append(c.counted, c.point); c.point.discards {
+		c.counted = append(c.counted, c.point)
+		if c.point.discards {
 			c.fail("it counts the values of an item that discards unchanged ones")
 		}
 	}

@@ -126,7 +126,8 @@ func (t *template) convertItem(n *node, g *group) error {
 	if err != nil {
 		return err
 	}
-	s, p := cmp.Or(g.table, t.draft(o.kind).device), &point{interval: o.interval}
+	s := cmp.Or(g.table, t.draft(o.kind).device)
+	p := &point{interval: o.interval}
 	switch {
 	case s.kind != o.kind:
 		err = errors.New("its type is not that of its discovery rule")
@@ -169,7 +170,8 @@ func (t *template) addItem(n *node, g *group, s *scope, p *point, steps []step) 
 	if len(c.steps) > 0 {
 		p.keys.value("preprocess", "["+strings.Join(c.steps, ", ")+"]")
 	}
-	switch p.discards, p.heartbeat = c.discards, c.heartbeat; {
+	p.discards, p.heartbeat = c.discards, c.heartbeat
+	switch {
 	case c.numeric || valueType == "FLOAT" || p.has("compute"):
 		p.keys.text("type", "float64")
 	case valueType == "UNSIGNED":
@@ -196,7 +198,8 @@ func (t *template) addItem(n *node, g *group, s *scope, p *point, steps []step) 
 	if err := s.add(p, slug(t.latinName(n), "_", "item"), t.describe(n)); err != nil {
 		return err
 	}
-	if g.points[n.get("key")], p.rows = p, g.rowsOf(n, "ITEM_PROTOTYPE"); p.interval > 0 {
+	g.points[n.get("key")], p.rows = p, g.rowsOf(n, "ITEM_PROTOTYPE")
+	if p.interval > 0 {
 		t.intervals[p.interval]++
 	}
 	if p.truncated && !c.rate {
@@ -353,7 +356,8 @@ func (t *template) addNames(n *node, p *point) error {
 	if err := p.scope.add(named, p.name+"_text", ""); err != nil {
 		return err
 	}
-	if p.named = named; len(values) < len(mappings) {
+	p.named = named
+	if len(values) < len(mappings) {
 		t.remark(n, "item", "%d mappings of its value map are left out: only single whole numbers have names", len(mappings)-len(values))
 	}
 	return nil

@@ -44,7 +44,8 @@ func macroOf(text string) (m macro, ok bool) {
 
 // CutMacro splits {$NAME}=VALUE or @NAME=PATTERN, for Options.Macros.
 func CutMacro(text string) (name, value string, err error) {
-	if name = macroAt(text); strings.HasPrefix(text, "@") {
+	name = macroAt(text)
+	if strings.HasPrefix(text, "@") {
 		name, _, _ = strings.Cut(text, "=")
 	}
 	value, found := strings.CutPrefix(text[len(name):], "=")
@@ -65,7 +66,8 @@ func (t *template) gatherMacros() {
 	}
 	for _, n := range t.list("macros") {
 		m, ok := macroOf(n.get("macro"))
-		if n.reported = true; !ok {
+		n.reported = true
+		if !ok {
 			t.note(n, "macro %.80q is left out: its name is malformed", n.get("macro"))
 			continue
 		}
@@ -134,7 +136,8 @@ func replaceMacros(text string, valueOf func(use macro) (string, error)) (expand
 	expanded = userMacro.ReplaceAllStringFunc(text, func(found string) string {
 		use, _ := macroOf(found)
 		value, failed := valueOf(use)
-		if size += len(value); size > maxText {
+		size += len(value)
+		if size > maxText {
 			failed = errors.New("a text is too long with its macros")
 		}
 		if failed != nil {
@@ -172,7 +175,8 @@ func (t *template) pattern(text string) (string, error) {
 		if !known {
 			return "", fmt.Errorf("the global regular expression %.80q is not in an export; give it with --macro", text)
 		}
-		if t.lookedUp[text] = true; strings.HasPrefix(given, "!") {
+		t.lookedUp[text] = true
+		if strings.HasPrefix(given, "!") {
 			return "", fmt.Errorf("only a filter can use the negated expression %.80q", text)
 		}
 		text = given

@@ -125,7 +125,8 @@ type yamlTree struct {
 func (y *yamlTree) fill(n *node, from *yaml.Node, depth int, copied bool) {
 	at := yamlfile.MarkOf(from)
 	n.line, copied = from.Line, copied || from.Kind == yaml.AliasNode
-	if from = y.Resolve(from); !y.Good() {
+	from = y.Resolve(from)
+	if !y.Good() {
 		return
 	} else if copied {
 		y.copied += 32 + len(from.Value)
@@ -185,7 +186,8 @@ func fromXML(r *yamlfile.Reader, source []byte, root *node) {
 		case xml.StartElement:
 			c := &node{name: t.Name.Local, line: line}
 			open[last].children = append(open[last].children, c)
-			open, texts = append(open, c), append(texts, nil)
+			open = append(open, c)
+			texts = append(texts, nil)
 		case xml.CharData:
 			texts[last] = append(texts[last], t...)
 		case xml.EndElement:

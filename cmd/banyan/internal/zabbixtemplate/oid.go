@@ -95,7 +95,8 @@ func splitParameters(text string, closing byte) (list []string, rest string, ok 
 			for end < len(text) && text[end] != ',' && text[end] != closing {
 				end += max(1, len(macroAt(text[end:])))
 			}
-			parameter, text = strings.TrimSpace(text[:end]), text[end:]
+			parameter = strings.TrimSpace(text[:end])
+			text = text[end:]
 		}
 		switch list = append(list, parameter); {
 		case text == "" || text[0] != ',' && text[0] != closing:

@@ -99,7 +99,9 @@ var fillers = lazyregexp.New(`(?i)\b(discovery|discover|lld)\b`)
 func (t *template) snmpTable(s *scope, o origin) error {
 	list, width := []string(nil), 2
 	if _, walks := arguments(o.address, "walk"); walks && len(o.steps) > 0 && o.steps[0].kind == "SNMP_WALK_TO_JSON" {
-		list, width, o.steps = o.steps[0].parameters, 3, o.steps[1:]
+		list = o.steps[0].parameters
+		width = 3
+		o.steps = o.steps[1:]
 	} else if name, _, _ := strings.Cut(o.address, "["); !walks && name != "get" { // templates spell "discovery" in many ways
 		list, _ = arguments(o.address, name)
 	}
@@ -238,7 +240,8 @@ func (t *template) filterOf(n *node, s *scope) (string, error) {
 	default:
 		maps.Copy(byID, map[string]string{"and": "&&", "or": "||", "not": "!", "(": "(", ")": ")"})
 		for _, token := range formulaToken.FindAllString(formula, 500) {
-			if filter += byID[token] + " "; byID[token] == "" || len(filter) > condition.MaxBytes {
+			filter += byID[token] + " "
+			if byID[token] == "" || len(filter) > condition.MaxBytes {
 				return "", fmt.Errorf("its formula is too long, or has no condition %.20q", token)
 			}
 		}

@@ -61,7 +61,8 @@ func stepsOf(n *node) (steps []step) {
 		} else if text != "" {
 			s.parameters = strings.Split(text, "\n")
 		}
-		steps, sn.reported = append(steps, s), true
+		steps = append(steps, s)
+		sn.reported = true
 	}
 	return steps
 }
@@ -172,7 +173,8 @@ func (c *conversion) add(s step) error {
 		if keys := mapScript(s.parameter(0)); keys != nil && !c.numeric && len(c.steps) < profiles.MaxSteps {
 			c.steps = append(c.steps, keys.String())
 		} else if rounding.MatchString(s.compact()) {
-			c.numeric, c.remarks = true, append(c.remarks, "it and its checks keep the decimals that its script rounds")
+			c.numeric = true
+			c.remarks = append(c.remarks, "it and its checks keep the decimals that its script rounds")
 		} else if !ok {
 			return errors.New("Banyan runs no scripts") //nolint:staticcheck // a name
 		} else if !line.text {
@@ -198,7 +200,8 @@ func (c *conversion) linear(factor, offset float64) {
 	c.numeric = true
 	c.scale = c.scale * factor
 	c.offset = c.offset*factor + offset
-	if c.low, c.high = c.low*factor+offset, c.high*factor+offset; factor < 0 {
+	c.low, c.high = c.low*factor+offset, c.high*factor+offset
+	if factor < 0 {
 		c.low, c.high = c.high, c.low
 	}
 }

@@ -163,13 +163,15 @@ func (p *parser) unary() *term {
 func (p *parser) call(name string) *term {
 	t := &term{kind: termHistory, text: name}
 	if host := p.match(hostToken); host != nil {
-		if t.host, t.key = host[1], p.key(); t.host == "{HOST.HOST}" {
+		t.host, t.key = host[1], p.key()
+		if t.host == "{HOST.HOST}" {
 			t.host = ""
 		}
 		return p.remaining(t)
 	}
 	if p.formula && slices.Contains([]string{"last", "prev", "avg", "change"}, name) { // last("key"), before Zabbix 5.4
-		if t.legacy = true; strings.HasPrefix(p.rest, `"`) {
+		t.legacy = true
+		if strings.HasPrefix(p.rest, `"`) {
 			key, rest, ok := cutQuoted(p.rest, false)
 			if !ok {
 				return p.fail()
@@ -226,7 +228,8 @@ func (p *parser) legacyCall() *term {
 	if name == nil {
 		return p.fail()
 	}
-	if t.text = name[1]; p.parameters(t) != t || !p.accept("}") {
+	t.text = name[1]
+	if p.parameters(t) != t || !p.accept("}") {
 		return p.fail()
 	}
 	return t

@@ -158,7 +158,8 @@ func (tr *translator) translateFormula(text string) (string, error) {
 	if v.typ == isText {
 		tr.fail("its formula gives a text")
 	}
-	if v = tr.asNumber(v); tr.err == nil {
+	v = tr.asNumber(v)
+	if tr.err == nil {
 		_, err := condition.ParseCheckMeasure(v.cel)
 		tr.check(withoutHint(err))
 	}
@@ -292,7 +293,8 @@ func (tr *translator) compare(operator string, a, b value) value {
 		}
 		return value{cel: a.operand() + " " + sign + " " + b.operand(), typ: isTruth, compound: true}
 	}
-	if b = tr.asNumber(b); equality && a.typ == isText && !a.constant {
+	b = tr.asNumber(b)
+	if equality && a.typ == isText && !a.constant {
 		// Zabbix compares numbers if the text is one. Any other text differs from every number.
 		v := value{cel: a.operand() + `.matches("^ *[+-]?[0-9]+([.][0-9]*)? *$") && number(` + a.cel + ") == " + b.double(), typ: isTruth, compound: true}
 		if operator == "<>" {
@@ -320,7 +322,9 @@ func (tr *translator) compare(operator string, a, b value) value {
 	}
 	v := value{cel: a.operand() + " " + operator + " " + b.operand(), typ: isTruth, compound: true}
 	if b.constant || b.byRow {
-		v.compared, v.limit, v.operator = &a, &b, operator
+		v.compared = &a
+		v.limit = &b
+		v.operator = operator
 	}
 	return v
 }
@@ -340,7 +344,8 @@ func (tr *translator) text(text string) value {
 		if column == nil {
 			return tr.fail("its discovery rule does not provide %s", text[at[0]:at[1]])
 		}
-		parts, done = append(parts, strconv.Quote(text[done:at[0]]), "vars."+column.name), at[1]
+		parts = append(parts, strconv.Quote(text[done:at[0]]), "vars."+column.name)
+		done = at[1]
 	}
 	parts = slices.DeleteFunc(append(parts, strconv.Quote(text[done:])), func(part string) bool { return part == `""` })
 	return value{cel: strings.Join(parts, " + "), typ: isText, compound: len(parts) > 1}

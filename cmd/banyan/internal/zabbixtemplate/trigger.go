@@ -68,7 +68,8 @@ func (t *template) convertTrigger(tr *trigger) error {
 	}
 	recovery, err := x.recovery(tr)
 	own := tr.group.rowsOf(tr.node, "TRIGGER_PROTOTYPE")
-	where, severity := x.where(own), tr.enum("priority", "NOT_CLASSIFIED", severities)
+	where := x.where(own)
+	severity := tr.enum("priority", "NOT_CLASSIFIED", severities)
 	switch {
 	case cmp.Or(err, x.err) != nil:
 		return cmp.Or(err, x.err)
@@ -313,7 +314,8 @@ func (t *template) addDependencies(tr *trigger, byName map[string][]*trigger, pa
 			case parent == tr || profiles.Reaches(parents, kind+parent.name, kind+tr.name):
 				why = "it is circular"
 			default:
-				list, parents[kind+tr.name] = append(list, quote(parent.name)), append(parents[kind+tr.name], kind+parent.name)
+				list = append(list, quote(parent.name))
+				parents[kind+tr.name] = append(parents[kind+tr.name], kind+parent.name)
 				continue
 			}
 		}

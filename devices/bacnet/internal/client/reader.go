@@ -106,7 +106,8 @@ func (b *batch) fit(from int) int {
 		if b.beginsObject(i) {
 			whole = i
 		}
-		if size += b.size(from, i); size > b.Budget() {
+		size += b.size(from, i)
+		if size > b.Budget() {
 			return cmp.Or(whole, i)
 		}
 	}
@@ -177,7 +178,8 @@ func (b *batch) single(ctx context.Context, i int) (culprit bool, err error) {
 		return true, nil
 	}
 
-	if *result = b.Conn.Get(ctx, ref); result.Err == nil {
+	*result = b.Conn.Get(ctx, ref)
+	if result.Err == nil {
 		return false, nil
 	}
 	if err := b.Conn.Gone(ctx, result.Err); err != nil {

@@ -33,7 +33,8 @@ func (s *Service) ListChanges(ctx context.Context, in rest.ChangeQuery) (*rest.C
 	if err != nil {
 		return nil, err
 	}
-	q.Limit, q.Removed = cmp.Or(in.Limit, defaultLimit), in.Removed
+	q.Limit = cmp.Or(in.Limit, defaultLimit)
+	q.Removed = in.Removed
 	if in.Alert != "" || in.Incident != "" {
 		if err := s.relate(ctx, q, in.Alert, in.Incident); err != nil {
 			return nil, err

@@ -57,7 +57,8 @@ func (s *Service) gather(ctx context.Context, who access.Principal, q *query) (*
 		s.refuseEnforced(v, below.Rows)
 	}
 
-	all.Rows, all.Next = append(all.Rows, below.Rows...), max(all.Next, below.Next)
+	all.Rows = append(all.Rows, below.Rows...)
+	all.Next = max(all.Next, below.Next)
 	all.Gaps = slices.Concat(all.Gaps, below.Gaps, v.gaps())
 	if q.Do == doList {
 		all.truncate(q.Limit)

@@ -173,7 +173,8 @@ func (s *Service) rewrite(ctx context.Context, on documentStore, entries entrySe
 			last = &commit{}
 			commits = append(commits, last)
 		}
-		deletions, records := on.delete(at, len(document)), on.put(at, rest)
+		deletions := on.delete(at, len(document))
+		records := on.put(at, rest)
 		last.changes = slices.Concat(last.changes, deletions, records)
 		last.bytes += int64(len(rest))
 		last.freed += sizeOf(len(deletions), len(document)) - sizeOf(len(records), len(rest))

@@ -179,7 +179,8 @@ func (s *Service) trim(ctx context.Context) error {
 			if at != last && (!isDue || len(deletions) >= deletesPerCommit) {
 				return errStopVisit
 			}
-			deletions, last = append(deletions, store.DeleteRecord{Space: logSpace, Key: key}), at
+			deletions = append(deletions, store.DeleteRecord{Space: logSpace, Key: key})
+			last = at
 			freed += sizeOf(1, size)
 			return nil
 		})

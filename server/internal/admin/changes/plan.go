@@ -182,7 +182,9 @@ func (p *planner) leave(r row, outcome, detail string) {
 func (p *planner) stepOf(c *change, r row) *step {
 	st := p.stepByLineage[c.lineage]
 	if st == nil {
-		r.Outcome, r.Undoes, r.Items = outcomeReady, nil, nil
+		r.Outcome = outcomeReady
+		r.Undoes = nil
+		r.Items = nil
 		st = &step{row: r, lineageKey: c.lineage.key, schema: p.schemaOf(c), exists: c.lineage.exists(), values: map[field]model.Value{}}
 		if st.exists {
 			st.present = &c.lineage.context
@@ -280,7 +282,8 @@ func (p *planner) revertCreation(c *change, st *step) {
 	hasChildren := false
 	p.cfg.Tree.Walk(st.Path, nil, func(below *tree.Context) bool {
 		if below.Path != st.Path && !p.isRemovedWith(below.Path, st.Path) {
-			later, hasChildren = append(later, p.later[keyOf(below.ID)]...), true
+			later = append(later, p.later[keyOf(below.ID)]...)
+			hasChildren = true
 		}
 		return true
 	})
@@ -319,7 +322,8 @@ func (p *planner) revertSecret(c *change, st *step, it *item, isVisible bool) {
 	case it.Old.IsNone():
 		st.put(it.field, model.Value{})
 	case !p.q.WithSecrets:
-		st.lacking, st.secretsAvailable = append(st.lacking, it.Name), stored != nil && isVisible
+		st.lacking = append(st.lacking, it.Name)
+		st.secretsAvailable = stored != nil && isVisible
 	default:
 		secret := p.decryptSecret(c, stored, it.Name)
 		if secret.IsNone() {

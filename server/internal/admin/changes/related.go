@@ -76,7 +76,8 @@ func (s *Service) addSubject(ctx context.Context, q *query, text string) {
 	if err != nil {
 		return
 	}
-	who, decider := auth.CallerOf(ctx).Principal, s.cfg.Router.Decider()
+	who := auth.CallerOf(ctx).Principal
+	decider := s.cfg.Router.Decider()
 	addPath(q, text)
 
 	for range maxParents {

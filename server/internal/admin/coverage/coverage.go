@@ -105,7 +105,8 @@ func (s *Service) Coverage(ctx context.Context, q rest.CoverageQuery) (*rest.Cov
 	if err != nil {
 		return nil, err
 	}
-	who, decider := auth.CallerOf(ctx).Principal, s.cfg.Router.Decider()
+	who := auth.CallerOf(ctx).Principal
+	decider := s.cfg.Router.Decider()
 	key := summaryKey{who.Chain.Person, who.Scope, path}
 
 	s.mu.Lock()

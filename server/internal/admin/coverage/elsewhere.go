@@ -39,7 +39,8 @@ func (v *survey) mergeRepeats() map[*entry]bool {
 	}
 	identityOf := func(e *entry) identity { return identity{subjects.OwnerOf(&e.Context).Node, e.ID} }
 
-	first, repeats := make(map[identity]*entry, len(v.entries)), map[*entry]bool{}
+	first := make(map[identity]*entry, len(v.entries))
+	repeats := map[*entry]bool{}
 	for _, e := range v.entries {
 		if v.isAlsoOutside(e) {
 			e.doubtAll(note{Cause: causeTwoWays})

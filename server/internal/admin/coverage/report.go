@@ -121,7 +121,8 @@ func (j *evaluator) row(e *entry) rest.CoverageEntry {
 }
 
 func (j *evaluator) site(e *entry) rest.CoverageEntry {
-	row, system := j.row(e), join(e.Path, controller.SystemPath)
+	row := j.row(e)
+	system := join(e.Path, controller.SystemPath)
 	j.notified(e, system, &row)
 
 	defaultCause := causeNoBackup

@@ -141,12 +141,14 @@ func (h *handover) cleanUp(ctx context.Context, carried []tree.Context) error {
 	var failure error
 	for _, q := range requests {
 		if !controller.Own(&h.old[0]) {
-			q.Until, q.Async = model.TimeOf(h.cfg.Now().Add(router.MostUntil)), h.oldIsDown
+			q.Until = model.TimeOf(h.cfg.Now().Add(router.MostUntil))
+			q.Async = h.oldIsDown
 		}
 		q.ID = h.batch.Next()
 		done, err := h.cfg.Router.Execute(ctx, h.who, q)
 		if err != nil {
-			left, failure = append(left, model.Address{Path: q.Path, Name: q.Name}.String()), cmp.Or(failure, err)
+			left = append(left, model.Address{Path: q.Path, Name: q.Name}.String())
+			failure = cmp.Or(failure, err)
 		}
 		queued = queued || q.Until != 0 && !done.Fate.Ended()
 	}

@@ -36,9 +36,11 @@ func (h *handover) carry(ctx context.Context, dryRun bool) (carried []tree.Conte
 			continue
 		}
 
-		texts, isOwner := h.moveBetween(root, newRoot), i == len(hops)-1
+		texts := h.moveBetween(root, newRoot)
+		isOwner := i == len(hops)-1
 		for _, c := range h.referrers(root, hop.Node, device.Path) {
-			mentions, isDevice := mentionsIn(&c, texts, h.move), h.cfg.IsDevice(c.Schema.Kind)
+			mentions := mentionsIn(&c, texts, h.move)
+			isDevice := h.cfg.IsDevice(c.Schema.Kind)
 			switch {
 			case !h.seesAllOf(&c), c.Schema.Kind == kindMeterChange, c.Schema.Kind == meterscope.Kind: // see meters.go
 			case isOwner && isDevice:

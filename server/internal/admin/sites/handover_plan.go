@@ -245,7 +245,8 @@ func (h *handover) planDevice(ctx context.Context) error {
 // routes and reports select the device. It adds notes for the other tags that change.
 func (h *handover) planTags() {
 	device, reader := &h.old[0], tags.NewReader(h.cfg.Tree, h.cfg.Router.Decider(), h.who)
-	before, after := reader.At(device.Path), maps.Collect(maps.All(reader.At(h.move.To)))
+	before := reader.At(device.Path)
+	after := maps.Collect(maps.All(reader.At(h.move.To)))
 	own := maps.Collect(maps.All(h.create.Tags))
 	for _, key := range slices.Sorted(maps.Keys(before)) {
 		if own[key] == "" && after[key] == "" {
@@ -288,7 +289,8 @@ func (h *handover) copyOf(c *tree.Context, at model.Path) router.Edit {
 }
 
 func (h *handover) addSecrets() error {
-	given, schema := h.q.GetSecrets(), h.cfg.Kinds[h.create.Kind].Schema
+	given := h.q.GetSecrets()
+	schema := h.cfg.Kinds[h.create.Kind].Schema
 	answered := len(given) > 0 || h.q.GetNoSecrets()
 	if len(h.secrets) > 0 && !answered && !h.q.GetDryRun() {
 		return &model.Error{

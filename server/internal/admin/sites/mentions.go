@@ -47,7 +47,8 @@ func mentionsIn(c *tree.Context, texts, refs *references.Move) (found []mention)
 
 		if form, holdsPaths := references.Forms[c.Schema.Kind][name]; holdsPaths {
 			edit := texts.Edit(form, value)
-			if others = others || edit.Others || len(edit.Unclear) > 0; len(edit.Replaced) > 0 {
+			others = others || edit.Others || len(edit.Unclear) > 0
+			if len(edit.Replaced) > 0 {
 				found = append(found, mention{setting: name, before: edit.Replaced[0].Before, after: edit.Replaced[0].After, value: edit.Value})
 			}
 		}

@@ -140,7 +140,8 @@ func (s *Service) siteOf(name string, mounts []tree.Context) *site {
 			continue
 		}
 		point, _ := model.ParsePath(mount.SettingNamed(controller.SettingPath).Text()) // the mount's controller has checked it
-		found.toRemove, found.points = append(found.toRemove, mount), append(found.points, point)
+		found.toRemove = append(found.toRemove, mount)
+		found.points = append(found.points, point)
 		if probe, is := isolation.ProbeOfMount(s.cfg.Tree, &mount); is {
 			if c, there := s.cfg.Tree.Lookup(probe.Context()); there {
 				found.toRemove = append(found.toRemove, c)

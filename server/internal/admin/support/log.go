@@ -105,7 +105,8 @@ func fieldsText(fields [][2]string) string {
 
 func (s *Service) newPage(who access.Principal, given controller.Arguments) (*page, error) {
 	p := &page{level: hclog.LevelFromString(given.Text("level", "trace")), shows: s.logFilterFor(who)}
-	since, after := given["since"].Duration(), given["after"].Int64()
+	since := given["since"].Duration()
+	after := given["after"].Int64()
 	switch wait := given["wait"].Duration(); {
 	case p.level == hclog.NoLevel, p.level == hclog.Off:
 		return nil, invalid.Input("", "level must be trace, debug, info, warn or error")

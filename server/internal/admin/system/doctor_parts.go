@@ -70,7 +70,8 @@ func (n *System) SentFound(by access.Principal) []doctor.Finding {
 		}
 		severity, kept := doctor.Failed, "no backup of this node"
 		if at := n.Variable(c.Path, offsite.VariableSentBackup).Time(); at != 0 {
-			severity, kept = doctor.Warning, "only the backup of "+at.String()
+			severity = doctor.Warning
+			kept = "only the backup of " + at.String()
 		}
 		found = append(found, doctor.Found("backup", severity, "fix the cause; the backup is retried automatically", "%s keeps %s: %s", name, kept, problem))
 	}

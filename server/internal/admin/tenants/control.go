@@ -149,7 +149,8 @@ func (s *Service) provision(ctx context.Context, path model.Path, withUsers bool
 	}
 	var changes []store.Change
 	add := func(below, kind, label string, settings []store.Setting) {
-		at, schema := model.MustPath(path.String()+"/"+below), s.Kinds[kind].Schema
+		at := model.MustPath(path.String() + "/" + below)
+		schema := s.Kinds[kind].Schema
 		if _, taken := s.Tree.Lookup(at); !taken {
 			changes = append(changes, store.PutSchema{Schema: schema}, store.Create{ID: s.Commits.NewID(), Path: at, Label: label, Schema: schema.Hash, Settings: settings})
 		}

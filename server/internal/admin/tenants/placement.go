@@ -127,13 +127,15 @@ func (s *Service) syncRequests(tenant *tree.Context) (requests []router.Request)
 func (s *Service) placeAll(ctx context.Context) {
 	slow := map[string]bool{} // workers that timed out in this round
 	s.eachTenant(func(tenant *tree.Context, a *account) {
-		worker, problem := tenant.SettingNamed(isolation.SettingWorker).Text(), ""
+		worker := tenant.SettingNamed(isolation.SettingWorker).Text()
+		problem := ""
 		if len(s.syncRequests(tenant)) > 0 {
 			if slow[worker] || !s.reachable(worker) || ctx.Err() != nil {
 				return
 			}
 			if err := s.place(ctx, tenant.Path); err != nil {
-				problem, slow[worker] = err.Error(), model.KindOf(err) == model.KindTimeout
+				problem = err.Error()
+				slow[worker] = model.KindOf(err) == model.KindTimeout
 			}
 		}
 		s.mu.Lock()

@@ -23,7 +23,8 @@ const eventQuotaPoll = time.Second
 // AdmitMirrored refuses contexts from a probe that would take its tenant over a quota.
 func (s *Service) AdmitMirrored(point model.Path, coming, going []peering.Row) error {
 	tenant, inside := isolation.Above(s.Tree, point)
-	arriving, leaving := s.countable(point, coming), s.countable(point, going)
+	arriving := s.countable(point, coming)
+	leaving := s.countable(point, going)
 	if !inside || len(arriving)+len(leaving) == 0 {
 		return nil
 	}

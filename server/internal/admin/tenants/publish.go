@@ -24,7 +24,8 @@ func (s *Service) publisher() func(context.Context) {
 			if tenant.Slots.Count != variableCount {
 				return
 			}
-			current, last := s.samplesOf(tenant, a), before[tenant.ID]
+			current := s.samplesOf(tenant, a)
+			last := before[tenant.ID]
 			published[tenant.ID] = current
 			for i, sample := range current {
 				if last == nil || last[i].Quality != sample.Quality || !last[i].Value.Equal(sample.Value) {

@@ -109,7 +109,8 @@ func (s *Service) Admit(changes []store.Change, isDevice map[model.SchemaHash]bo
 // freed is what the same change removes. mu is held.
 func (s *Service) checkQuota(tenant *tree.Context, a *account, wanted map[model.Path]reservation, freed usage) error {
 	total, addsDevice := s.usageOf(tenant, a), false
-	total.devices, total.contexts = total.devices-freed.devices, total.contexts-freed.contexts
+	total.devices = total.devices - freed.devices
+	total.contexts = total.contexts - freed.contexts
 	for _, r := range wanted {
 		addsDevice = addsDevice || r.device
 	}
@@ -157,7 +158,8 @@ func (s *Service) countEvents(tenant *tree.Context, events []model.Event) error 
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	a, limit := s.accountOf(tenant), tenant.SettingNamed(settingMaxEvents).Int64()
+	a := s.accountOf(tenant)
+	limit := tenant.SettingNamed(settingMaxEvents).Int64()
 	if a.eventsAt(s.Now())+cost > limit {
 		a.refused += int64(len(events))
 		return isolation.Exceeded(limit, "events a minute", settingMaxEvents)

@@ -66,7 +66,8 @@ func (u usersController) Call(ctx context.Context, at *tree.Context, function st
 	if function == functionList {
 		return u.listUsers(&tenant), nil
 	}
-	given, prefix := controller.ArgumentsOf(arguments), tenant.Path.Base()+"."
+	given := controller.ArgumentsOf(arguments)
+	prefix := tenant.Path.Base() + "."
 	name := strings.TrimPrefix(given.Text("name", ""), prefix)
 	if !validUser.MatchString(name) {
 		return nil, model.Errorf(model.KindInvalid, "a user's name has up to 64 letters, digits, dots, hyphens and underscores")

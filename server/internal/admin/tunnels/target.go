@@ -146,7 +146,8 @@ func (t *target) restricted(ctx context.Context, who access.Principal) (*restric
 			return nil, err
 		}
 		number, _ := net.LookupPort("tcp", port) // likewise
-		restricted.own, restricted.ports = append(restricted.own, found...), append(restricted.ports, uint16(number))
+		restricted.own = append(restricted.own, found...)
+		restricted.ports = append(restricted.ports, uint16(number))
 	}
 
 	var hidden []tree.Context

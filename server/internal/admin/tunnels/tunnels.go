@@ -100,7 +100,8 @@ func (s *Service) transfer(ctx context.Context, t *session, who access.Principal
 	given := controller.ArgumentsOf(q.Arguments)
 	size, lanes := given["most"].Int64(), t.reads
 	if q.Name == tunnel.FunctionWrite {
-		size, lanes = int64(len(given["data"].Bytes())), t.writes
+		size = int64(len(given["data"].Bytes()))
+		lanes = t.writes
 	}
 	if size < 1 || size > tunnel.MaxChunk {
 		return router.Response{}, invalid.Input("", "a call carries 1 to %d bytes", tunnel.MaxChunk)

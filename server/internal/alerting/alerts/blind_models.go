@@ -124,7 +124,8 @@ func (e *engine) runSourceListing(ctx context.Context) error {
 func (e *engine) dueListings() (due []func()) {
 	e.lock()
 	defer e.mu.Unlock()
-	change, decider := e.Tree.ChangeHead(), e.Router.Decider()
+	change := e.Tree.ChangeHead()
+	decider := e.Router.Decider()
 	for _, d := range e.definitions {
 		for at, result := range d.results {
 			isCurrent := result.change == change && result.decider == decider

@@ -168,7 +168,8 @@ func (s *spec) parseTexts(get func(string) model.Value) error {
 			return model.Errorf(model.KindInvalid, "the %s has %d bytes; the limit is %d", name, len(*into), lifecycle.MaxMessageBytes)
 		}
 	}
-	when, query := get(settingWhen).Text(), get(series.SettingQuery).Text()
+	when := get(settingWhen).Text()
+	query := get(series.SettingQuery).Text()
 	s.basis = basisOfEvents
 	if s.onEvents || s.builtin == builtinExternal {
 		return nil
@@ -232,7 +233,8 @@ func (s *spec) parseVariables(get func(string) model.Value) (err error) {
 		s.kinds = builtin.Kinds[s.builtin]
 	}
 	s.expectsNull = strings.Contains(get(settingWhen).Text()+get(settingClear).Text(), "null")
-	when, usual := get(settingWhen).Text(), "{path}:{variable} is {value} {unit}"
+	when := get(settingWhen).Text()
+	usual := "{path}:{variable} is {value} {unit}"
 	if when == "" && s.missingFor == 0 {
 		return invalid.Setting(settingWhen, "set it like when='value > 80', or set warning_at, missing_for or unchanged_for", "the definition has no condition")
 	}

@@ -28,7 +28,9 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 	reading, _ := e.Tree.Read(model.Address{Path: in.path, Name: in.variable})
 	r.Unit = reading.Unit
 
-	message, measure, unit := in.def.message, r.Value, r.Unit
+	message := in.def.message
+	measure := r.Value
+	unit := r.Unit
 	if k := in.check; k != nil {
 		message = template.OfCheck(k.Name, k.Message, variableNames, in.device)
 		measure = cmp.Or(k.loss.message, checks.Rounded(k.reading.Measure), r.Value)

@@ -106,7 +106,8 @@ func (e *engine) readPage(ctx context.Context, log model.Log) (more, used bool, 
 	for i := range page.Events {
 		event := &page.Events[i]
 		c, there := e.Tree.Lookup(cmp.Or(e.pathsOf(event.Context)...))
-		subject, kind := &condition.Subject{KeptEvent: event, Shown: template.Opaque}, ""
+		subject := &condition.Subject{KeptEvent: event, Shown: template.Opaque}
+		kind := ""
 		if there {
 			subject.Path = c.Path.String()
 			kind = c.Schema.Kind

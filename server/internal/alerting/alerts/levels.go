@@ -61,7 +61,8 @@ func (s *spec) parseLevels(get func(string) model.Value) (func(string) model.Val
 	}
 
 	at := lowest.Float64()
-	when, ends := fmt.Sprintf("value >= %g", at), fmt.Sprintf("value < %g", at-l.Hysteresis)
+	when := fmt.Sprintf("value >= %g", at)
+	ends := fmt.Sprintf("value < %g", at-l.Hysteresis)
 	if l.Below {
 		when = fmt.Sprintf("value <= %g", at)
 		ends = fmt.Sprintf("value > %g", at+l.Hysteresis)

@@ -64,7 +64,8 @@ func (e *engine) relocate(in *instance, to model.Path) {
 	d := in.def
 	r := in.Record
 	move := &references.Move{From: in.path, To: to}
-	key, identity := move.Rewrite(in.key), move.Rewrite(in.identity)
+	key := move.Rewrite(in.key)
+	identity := move.Rewrite(in.identity)
 	if identity != in.identity {
 		key = lifecycle.Digest(identity)
 	}

@@ -231,7 +231,8 @@ func (e *engine) deferPremature(d *definition, p *poll, o *series.Outcome) map[s
 		return nil
 	}
 
-	deferred, uptime := map[string]bool{}, p.Time.Sub(e.started.Std())
+	deferred := map[string]bool{}
+	uptime := p.Time.Sub(e.started.Std())
 	o.Samples = slices.DeleteFunc(o.Samples, func(s series.Sample) bool {
 		key := lifecycle.Digest(s.Name)
 		in := d.instances[key]

@@ -31,7 +31,8 @@ func (e *engine) replayer(by access.Principal) *replayer {
 
 // Call replays the definition.
 func (d definitions) Call(ctx context.Context, at *tree.Context, _ string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
-	r, given := d.engine.replayer(by), controller.ArgumentsOf(arguments)
+	r := d.engine.replayer(by)
+	given := controller.ArgumentsOf(arguments)
 	var replayed *replay.Definition
 	var err error
 

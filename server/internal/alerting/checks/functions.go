@@ -231,7 +231,8 @@ func (s *Service) checkOrder(o *override, values controller.Arguments) (err erro
 		return nil
 	}
 
-	reader, states := tags.NewNodeReader(s.cfg.Tree), s.cfg.Engine().CheckStates(o.target)
+	reader := tags.NewNodeReader(s.cfg.Tree)
+	states := s.cfg.Engine().CheckStates(o.target)
 	applies := func(o *override, state *State) bool {
 		s.mu.Lock()
 		defer s.mu.Unlock()

@@ -66,7 +66,9 @@ func (s *Service) list(by access.Principal, path model.Path, offset int, problem
 		return cmp.Or(strings.Compare(a.Rule.Name, b.Rule.Name), strings.Compare(a.Rule.Variable, b.Rule.Variable))
 	})
 
-	table, next, size := &model.Table{Columns: columns}, 0, 0
+	table := &model.Table{Columns: columns}
+	next := 0
+	size := 0
 	for i := offset; i < len(visible) && next == 0; i++ {
 		switch state := visible[i]; {
 		case problems && slices.Contains([]string{rule.OK.String(), StateDisabled, StateUnused}, state.State):

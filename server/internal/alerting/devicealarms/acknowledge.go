@@ -104,7 +104,8 @@ func (s *Service) send(ctx context.Context, r *lifecycle.Record) error {
 func (s *Service) logRefusal(ctx context.Context, r *lifecycle.Record, text string) error {
 	about := r.Subject
 	if len(s.Tree.ByID(about)) == 0 { // the reason might name an object that is hidden from the device's readers
-		about, text = r.Alarm.Device, "the device has refused an acknowledgement"
+		about = r.Alarm.Device
+		text = "the device has refused an acknowledgement"
 	}
 	event := model.Event{Time: model.TimeOf(s.Now()), Name: eventRefused, Severity: model.SeverityWarning, Message: text}
 	return s.Logs.All[model.LogAlert].Record(ctx, about, []model.Event{event}, nil)

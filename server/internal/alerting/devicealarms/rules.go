@@ -30,7 +30,8 @@ func isNew(r *lifecycle.Record, a *devices.Alarm) bool {
 
 // apply brings an alert in line with an alarm that the device lists.
 func apply(m *lifecycle.Machine, s lifecycle.Step, a *devices.Alarm) {
-	another, staysActive := isNew(m.Record, a), a.Active && m.Active()
+	another := isNew(m.Record, a)
+	staysActive := a.Active && m.Active()
 	switch {
 	// It has become active.
 	case a.Active && !m.Active():

@@ -59,7 +59,9 @@ func (l *lane) recordResult(answer string, refused *failure, now time.Time) {
 
 	switch l.succeeded = refused == nil; {
 	case refused == nil:
-		l.failures, l.problem, l.undeliveredRetryAt = 0, "", time.Time{}
+		l.failures = 0
+		l.problem = ""
+		l.undeliveredRetryAt = time.Time{}
 		if strings.Contains(answer, transport.NotDeliveredTo) {
 			l.problem = answer
 		}
@@ -103,7 +105,8 @@ func (q *queue) detach(l *lane, d *delivery, in func(id string) bool, salt strin
 	}
 
 	part := d.narrowed(in)
-	part.ID, l.bytes = derivedID(d.ID, salt), l.bytes-d.size+rest.size
+	part.ID = derivedID(d.ID, salt)
+	l.bytes = l.bytes - d.size + rest.size
 	*d, q.journal[d.key] = *rest, marshal(rest)
 	return part
 }
@@ -117,7 +120,8 @@ func (q *queue) delivered(l *lane, sent *delivery, answer string, later map[stri
 		l.sent = nil
 	}
 
-	undelivered, parts := l.undeliveredIn(sent), q.carried(l, sent)
+	undelivered := l.undeliveredIn(sent)
+	parts := q.carried(l, sent)
 	for _, d := range undelivered {
 		q.forgetUndelivered(l, d.AlertIDs[0])
 	}
@@ -149,7 +153,8 @@ func (q *queue) delivered(l *lane, sent *delivery, answer string, later map[stri
 // accepted the previous attempt, so the fault may lie in the message and not in the channel.
 func (q *queue) refused(l *lane, sent *delivery, refused *failure, proven bool, now time.Time) {
 	for _, d := range l.undeliveredIn(sent) {
-		if d.blocks = sent.blocks; proven && sent.covers != nil {
+		d.blocks = sent.blocks
+		if proven && sent.covers != nil {
 			d.Attempts++
 		}
 		if d.Attempts >= maxUndeliveredRefusals || refused.Partial {

@@ -160,7 +160,8 @@ func (s *Service) deliveries(ctx context.Context, path string, given controller.
 		}
 	}
 
-	found, tenant := map[string]*delivery{}, s.tenantOf(path)
+	found := map[string]*delivery{}
+	tenant := s.tenantOf(path)
 	// The log comes last: a delivery that finishes in between is then seen twice, and not missed.
 	for _, prefix := range []string{queuePrefix, logPrefix} {
 		err := s.cfg.Store.Records(ctx, space, prefix, func(_ string, value []byte) error {

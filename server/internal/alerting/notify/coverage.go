@@ -189,7 +189,8 @@ func (s *Service) checks(ctx context.Context, by access.Principal) (found []doct
 			all = append(all, c)
 		}
 		for _, r := range d.routes {
-			all, routes = append(all, &r.boundContext), routes+1
+			all = append(all, &r.boundContext)
+			routes = routes + 1
 			if doubt := r.warning(); doubt != "" && controller.Sees(decider, by, &r.context) {
 				found = append(found, doctor.Found(check, doctor.Warning, "correct it, unless what it names is yet to come", "%s may have a misspelt setting: %s", r.context.Path, doubt))
 			}

@@ -138,7 +138,8 @@ func (d *dispatcher) publishChannels(now time.Time) {
 		for _, own := range l.deferred {
 			queued += len(own.waiting)
 		}
-		if total += queued; !l.lastDelivered.IsZero() {
+		total += queued
+		if !l.lastDelivered.IsZero() {
 			last = model.Instant(model.TimeOf(l.lastDelivered))
 		}
 		state, detail := d.channelState(path)

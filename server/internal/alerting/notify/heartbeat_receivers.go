@@ -36,7 +36,8 @@ func (all receivers) probe(ctx context.Context) error {
 // receiversOf returns the receivers of a heartbeat. It fails if a channel or route that the
 // heartbeat names is known to reach nobody.
 func (d *dispatcher) receiversOf(h *heartbeat, now time.Time) (receivers, error) {
-	needed, channels := receivers{}, slices.Clone(h.channels)
+	needed := receivers{}
+	channels := slices.Clone(h.channels)
 	var routes []*activeRoute
 	for _, text := range h.routes {
 		path, _ := model.ParsePath(text) // the root if it is none

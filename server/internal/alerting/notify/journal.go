@@ -43,7 +43,8 @@ func (j journal) save(ctx context.Context, commit func(context.Context, store.Co
 		var changes []store.Change
 		for size := 0; len(changes) < min(len(keys), commitChanges) && size < commitBytes; {
 			key := keys[len(changes)]
-			if size += len(j[key]); j[key] == nil {
+			size += len(j[key])
+			if j[key] == nil {
 				changes = append(changes, store.DeleteRecord{Space: space, Key: key})
 			} else {
 				changes = append(changes, store.PutRecord{Space: space, Key: key, Value: j[key]})

@@ -65,7 +65,8 @@ func (l *lane) name() string { return l.path + " " + l.tenant + " " + l.recipien
 
 func (l *lane) append(d *delivery) {
 	d.urgency = d.Alerts[0].Level()
-	l.waiting, l.bytes = append(l.waiting, d), l.bytes+d.size
+	l.waiting = append(l.waiting, d)
+	l.bytes = l.bytes + d.size
 }
 
 // idle reports whether the lane has nothing to send, now or later.
@@ -105,7 +106,8 @@ func (l *lane) take(now time.Time) *delivery {
 			return nil
 		}
 		// A refresh that was prepared earlier could bring back an alert that this delivery ends.
-		if l.inFlight = l.next(now); len(l.refreshes) > 0 {
+		l.inFlight = l.next(now)
+		if len(l.refreshes) > 0 {
 			l.refreshes, l.refreshAt = nil, now
 		}
 		l.inFlight.Recipients = l.recipients()
@@ -160,7 +162,8 @@ func (l *lane) limitEnd() time.Time {
 // retryNow ends the pauses of a channel that may have been repaired. With nothing left to retry,
 // no attempt would clear its problem, so this does.
 func (q *queue) retryNow(l *lane) {
-	if l.notBefore, l.undeliveredRetryAt = (time.Time{}), (time.Time{}); l.idle() {
+	l.notBefore, l.undeliveredRetryAt = (time.Time{}), (time.Time{})
+	if l.idle() {
 		l.problem = ""
 		q.store(l)
 	}

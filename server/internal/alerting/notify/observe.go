@@ -36,7 +36,8 @@ type vanishing struct {
 func (d *dispatcher) apply(changes []alerts.Change) {
 	now := d.cfg.Now()
 	for _, c := range changes {
-		if d.open[c.After.ID] = c.After; c.Closed {
+		d.open[c.After.ID] = c.After
+		if c.Closed {
 			delete(d.open, c.After.ID)
 		}
 		delete(d.vanished, c.After.ID)

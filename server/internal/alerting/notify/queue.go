@@ -95,7 +95,8 @@ func (d *delivery) narrowed(keep func(id string) bool) *delivery {
 	part.Alerts, part.AlertIDs = nil, nil
 	for i := range d.Alerts {
 		if a := &d.Alerts[i]; keep(a.ID) {
-			part.Alerts, part.AlertIDs = append(part.Alerts, *a), append(part.AlertIDs, a.ID)
+			part.Alerts = append(part.Alerts, *a)
+			part.AlertIDs = append(part.AlertIDs, a.ID)
 		}
 	}
 	if n := len(part.Alerts); n > 0 && n < len(d.Alerts) {
@@ -151,7 +152,8 @@ func newID() string { return strings.ToLower(rand.Text()[:20]) }
 func (l *lane) split(d delivery) []*delivery {
 	batch := maxAlerts
 	if l.channel != nil {
-		if batch = l.channel.batch; l.channel.kind == KindAlertmanager {
+		batch = l.channel.batch
+		if l.channel.kind == KindAlertmanager {
 			d.Alerts = withoutExternal(d.Alerts)
 		}
 	}
@@ -166,7 +168,8 @@ func (l *lane) split(d delivery) []*delivery {
 			part.AlertIDs = append(part.AlertIDs, rest[n].ID)
 			part.size += len(marshal(&rest[n]))
 		}
-		part.Alerts, rest = slices.Clone(rest[:len(part.AlertIDs)]), rest[len(part.AlertIDs):]
+		part.Alerts = slices.Clone(rest[:len(part.AlertIDs)])
+		rest = rest[len(part.AlertIDs):]
 		parts = append(parts, &part)
 	}
 	return parts
@@ -236,7 +239,8 @@ func (q *queue) giveUp(l *lane, d *delivery, detail string, now time.Time) {
 // finish moves a delivery from the queue to the log.
 func (q *queue) finish(l *lane, d *delivery, outcome, detail string, now time.Time) {
 	if channelLane := cmp.Or(l.parent, l); outcome == outcomeDelivered {
-		channelLane.delivered, channelLane.lastDelivered = channelLane.delivered+1, now
+		channelLane.delivered = channelLane.delivered + 1
+		channelLane.lastDelivered = now
 	} else if outcome == outcomeFailed {
 		channelLane.failed++
 		q.fallBack(l, d, now)
@@ -248,7 +252,8 @@ func (q *queue) finish(l *lane, d *delivery, outcome, detail string, now time.Ti
 	d.Alerts = nil
 	key, record := q.nextKey(logPrefix), marshal(d)
 	q.journal[key] = record
-	q.log, q.logBytes = append(q.log, logged{key, len(record)}), q.logBytes+len(record)
+	q.log = append(q.log, logged{key, len(record)})
+	q.logBytes = q.logBytes + len(record)
 	for len(q.log) > maxLogged || q.logBytes > maxLoggedBytes {
 		q.journal[q.log[0].key] = nil
 		q.log, q.logBytes = q.log[1:], q.logBytes-q.log[0].size

@@ -113,7 +113,8 @@ func (q *queue) copyToRecipients(l *lane, deliveries []*delivery, later map[stri
 			copied.Of = ""
 			copied.Untold = false
 			copied.Outcome, copied.Attempts = outcomeRetrying, max(d.Attempts, 1)
-			copied.Updated, copied.NotBefore = now.UTC(), own.notBefore
+			copied.Updated = now.UTC()
+			copied.NotBefore = own.notBefore
 			copied.Detail = own.describe(own.problem)
 			q.report(&copied)
 			q.push(own, &copied, now)

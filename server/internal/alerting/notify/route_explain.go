@@ -78,7 +78,8 @@ func (s *Service) testRoute(at *tree.Context, given controller.Arguments, by acc
 
 	reason, matches := r.explain(o, at.SettingNamed(settingEnabled).Bool(), when)
 	if window, covered := maintenance.Find(s.cfg.Tree, decider, by, o.path, when); matches && covered {
-		reason, matches = "the maintenance window "+window.String()+" covers it", false
+		reason = "the maintenance window " + window.String() + " covers it"
+		matches = false
 	}
 
 	supposed := &alerts.Alert{Path: o.path, Definition: o.definition}

@@ -46,7 +46,8 @@ func (d *dispatcher) standingOf(r *activeRoute, id string, now time.Time) (s exp
 	a := d.open[id]
 	switch {
 	case r.tracker == nil:
-		s.Reason, s.Text = explanation.ReasonBroken, "its settings cannot be used: "+r.problem
+		s.Reason = explanation.ReasonBroken
+		s.Text = "its settings cannot be used: " + r.problem
 		return s
 	case r.tracker.Entry(id) != nil:
 		s = standingOfEntry(r.tracker, r.tracker.Entry(id), now)

@@ -75,7 +75,8 @@ func New(cfg Config) *Service {
 
 // Module describes the module to the node.
 func (s *Service) Module() controller.Module {
-	channelsPath, routesPath := model.MustPath("/channels"), model.MustPath("/routes")
+	channelsPath := model.MustPath("/channels")
+	routesPath := model.MustPath("/routes")
 	channel := controller.Kind{Controller: channels{service: s}, Folder: channelsPath, Implied: runas.Implied, Shows: map[string]bool{functionPreview: true, functionDeliveries: true}}
 	return controller.Module{
 		Name: "notify",

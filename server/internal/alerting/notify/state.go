@@ -60,7 +60,8 @@ func (d *dispatcher) restore(key string, value []byte) error {
 	}
 	q.sequence = max(q.sequence, sequence)
 	if strings.HasPrefix(key, logPrefix) {
-		q.log, q.logBytes = append(q.log, logged{key, len(value)}), q.logBytes+len(value)
+		q.log = append(q.log, logged{key, len(value)})
+		q.logBytes = q.logBytes + len(value)
 		return nil
 	}
 	waiting := &delivery{}

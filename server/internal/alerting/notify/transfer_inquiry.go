@@ -62,7 +62,8 @@ func findSuccessor(ctx context.Context, voters []string, ask func(ctx context.Co
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	answered, unasked := make(chan string, len(voters)), make([]bool, len(voters))
+	answered := make(chan string, len(voters))
+	unasked := make([]bool, len(voters))
 	var asking sync.WaitGroup
 	for i, member := range voters {
 		asking.Go(func() {

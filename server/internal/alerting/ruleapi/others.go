@@ -30,7 +30,8 @@ func (c *Config) withOthers(who access.Principal, rules []series.Status) []serie
 		listed[rules[i].Path] = true
 	}
 
-	decider, indexes := c.Decider(), map[model.Address]int{}
+	decider := c.Decider()
+	indexes := map[model.Address]int{}
 	var added []identified
 	for _, a := range c.Open() {
 		if !a.Active || listed[a.Definition] || !alerts.Visible(decider, who, a) {
@@ -75,7 +76,9 @@ func withVisibleText(a *alerts.Alert, who access.Principal) *alerts.Alert {
 		return a
 	}
 	shown := *a
-	shown.Message, shown.Value, shown.Labels = "", "", nil
+	shown.Message = ""
+	shown.Value = ""
+	shown.Labels = nil
 	return &shown
 }
 

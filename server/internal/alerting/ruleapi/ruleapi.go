@@ -69,7 +69,8 @@ func write(w http.ResponseWriter, data any, err error) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
-	if out.Status, out.Data = "success", data; err != nil {
+	out.Status, out.Data = "success", data
+	if err != nil {
 		out.Status, out.ErrorType, out.Error = "error", "bad_data", err.Error()
 		w.WriteHeader(http.StatusBadRequest)
 	}
@@ -124,7 +125,8 @@ func groupsOf(rules []series.Status, form url.Values) (any, error) {
 			g = &group{Name: name, File: file, Interval: r.Every.Seconds()}
 			byPlace[[2]string{file, name}], groups = g, append(groups, g)
 		}
-		if g.Rules, g.Took = append(g.Rules, ruleOf(r, form.Get("exclude_alerts") != "true")), g.Took+r.Took.Seconds(); r.Time.After(g.Last) {
+		g.Rules, g.Took = append(g.Rules, ruleOf(r, form.Get("exclude_alerts") != "true")), g.Took+r.Took.Seconds()
+		if r.Time.After(g.Last) {
 			g.Last = r.Time.UTC()
 		}
 	}

@@ -124,7 +124,8 @@ func (o *overview) notePlanned(a *alerts.Alert) {
 	if a.InWindow && a.Variable == devices.VariableState {
 		o.planned[a.Path] = true
 		for _, path := range a.Covers {
-			if o.planned[path] = true; path != a.Path {
+			o.planned[path] = true
+			if path != a.Path {
 				o.cut[path] = true
 			}
 		}

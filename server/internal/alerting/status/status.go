@@ -119,7 +119,8 @@ func (v *view) partOfDevice(path model.Path) (tree.Context, bool) {
 // Fill sets the maintenance of each entry, and its status to the worst at or below its path. An alert
 // counts where its subject is and where its definition is, and once in a folder that has both.
 func (s *Service) Fill(who access.Principal, entries []*apiv1.Entry) {
-	v, tallies := s.viewOf(who), make(map[model.Path]*tally, len(entries))
+	v := s.viewOf(who)
+	tallies := make(map[model.Path]*tally, len(entries))
 	paths := make([]model.Path, len(entries))
 	coverage := s.cfg.Subjects.Coverage(v.decider, who)
 	windows := v.openWindows()

@@ -118,7 +118,8 @@ func jsonRows(table *model.Table) []map[string]json.RawMessage {
 }
 
 func refuse(w http.ResponseWriter, err error) {
-	kind, status := model.KindOf(err), http.StatusServiceUnavailable
+	kind := model.KindOf(err)
+	status := http.StatusServiceUnavailable
 	switch kind {
 	case model.KindInvalid:
 		status = http.StatusBadRequest

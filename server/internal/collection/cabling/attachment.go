@@ -58,13 +58,17 @@ func gateways(routes string) (all []string) {
 // addresses, then its gateways. A setting that names devices of this network is final, even if they
 // have no cables.
 func (n *network) attach(setting string, machine host) {
-	n.attached, n.self, n.attachment = nil, nil, attachedUnknown
+	n.attached = nil
+	n.self = nil
+	n.attachment = attachedUnknown
 	named := false
 	for _, text := range controller.SplitList(setting) {
 		path, _ := model.ParsePath(text) // CheckSettings has refused what does not parse
 		if node, exists := n.nodes[path]; exists {
-			if named = true; n.Cabled(node) {
-				n.attached, n.attachment = append(n.attached, node), attachedBySetting
+			named = true
+			if n.Cabled(node) {
+				n.attached = append(n.attached, node)
+				n.attachment = attachedBySetting
 			}
 		}
 	}
@@ -80,7 +84,8 @@ func (n *network) attach(setting string, machine host) {
 	}
 	for _, gateway := range machine.Gateways {
 		if node, found := n.ByAddress(gateway); found && n.Cabled(node) {
-			n.attached, n.attachment = append(n.attached, node), attachedByGateway
+			n.attached = append(n.attached, node)
+			n.attachment = attachedByGateway
 		}
 	}
 }

@@ -112,7 +112,8 @@ func (t *Topology) locate(v *viewer, s *site) {
 // reveals nothing else. For local devices it includes remembered cables.
 func (t *Topology) cables(v *viewer, s *site, contexts []tree.Context, below model.Path) (rows [][]model.Value) {
 	slices.SortFunc(contexts, func(a, b tree.Context) int { return a.Path.Compare(b.Path) })
-	list, latest := make([]*graph.Device, len(contexts)), t.latest.Load()
+	list := make([]*graph.Device, len(contexts))
+	latest := t.latest.Load()
 	for i := range contexts {
 		c, d := &contexts[i], &graph.Device{}
 		readSettings(d, c)
@@ -193,9 +194,11 @@ func (s *site) row() []model.Value {
 	state, detail := "ok", ""
 	switch {
 	case s.staleSince != 0:
-		state, detail = "stale", s.name+" is unreachable since "+s.staleSince.Std().UTC().Format(time.RFC3339)+"; its cables and ports are the last known"
+		state = "stale"
+		detail = s.name + " is unreachable since " + s.staleSince.Std().UTC().Format(time.RFC3339) + "; its cables and ports are the last known"
 	case s.cables == 0 && s.attachment != "":
-		state, detail = "hidden", s.name+" has cables that its export or your rights hide"
+		state = "hidden"
+		detail = s.name + " has cables that its export or your rights hide"
 	case s.attachment == attachedUnknown:
 		detail = s.name + " " + unknownAttachment + "; " + attachmentHint
 	}

@@ -60,7 +60,8 @@ func (r reader) rates(port *tree.Context, samples []model.Sample) traffic {
 		if s.Value.IsNone() || s.Quality.Reason == model.ReasonRange || !plausible {
 			return model.Value{}
 		}
-		current, t.sampled = current && s.Quality.Level == model.Good, s.Source
+		current = current && s.Quality.Level == model.Good
+		t.sampled = s.Source
 		return model.Float64(n)
 	}
 
@@ -69,7 +70,8 @@ func (r reader) rates(port *tree.Context, samples []model.Sample) traffic {
 		return t
 	}
 	t.in, t.out, t.inPercent, t.outPercent = in, out, read(2, 1), read(3, 1)
-	if t.quality = trafficStale; current {
+	t.quality = trafficStale
+	if current {
 		t.quality = trafficGood
 	}
 	return t

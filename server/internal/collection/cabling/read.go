@@ -229,7 +229,8 @@ func (r reader) lldp(d *graph.Device) (all []graph.Sighting) {
 			Protocol: "lldp", Row: row.Path, PortID: r.text(row, "port_id"), Chassis: r.text(row, "chassis"), Name: r.text(row, "system_name"),
 			Addresses: addresses[[2]int64{port, r.number(row, "number")}], RemotePort: r.text(row, "remote_port"), RemoteDescription: r.text(row, "remote_port_description"),
 		}
-		if s.Port, s.Interface = graph.LocalPort(d.Ports, bridge, port, s.PortID, r.text(row, "port_name")); s.Chassis != "" {
+		s.Port, s.Interface = graph.LocalPort(d.Ports, bridge, port, s.PortID, r.text(row, "port_name"))
+		if s.Chassis != "" {
 			all = append(all, s)
 		}
 	}

@@ -59,7 +59,8 @@ func findDevices(t *tree.Tree, below model.Path, enter func(model.Path) bool) (f
 	last := model.Root
 	t.Walk(below, func(at model.Path) bool { return (at != last || at.IsRoot()) && enter(at) }, func(c *tree.Context) bool {
 		if isDevice(c.Schema) {
-			found, last = append(found, *c), c.Path
+			found = append(found, *c)
+			last = c.Path
 		}
 		return true
 	})
@@ -73,7 +74,8 @@ func (t *Topology) syncDevices() (changed bool) {
 		return false
 	}
 	t.changes = head
-	mounts, gone := controller.MountPoints(t.Tree), maps.Clone(t.known)
+	mounts := controller.MountPoints(t.Tree)
+	gone := maps.Clone(t.known)
 	enter := func(at model.Path) bool { return !mounts[at] }
 	for _, c := range slices.Concat(findDevices(t.Tree, controller.DevicesPath, enter), findDevices(t.Tree, isolation.Root, enter)) {
 		if !controller.Own(&c) {
@@ -110,7 +112,8 @@ func (k *trackedDevice) readPoll(r reader, now model.Time) bool {
 	}
 	if !d.Down {
 		var current []graph.Sighting
-		if k.polled = k.status.Polled; len(d.Ports) > 0 && now-k.reread < rereadEvery {
+		k.polled = k.status.Polled
+		if len(d.Ports) > 0 && now-k.reread < rereadEvery {
 			current = r.sightings(&d)
 		}
 		// A new neighbour may be on a new port, or the ports may have been renumbered.
@@ -184,7 +187,8 @@ func (t *Topology) evaluate(networks map[model.Path]*network, r reader) *snapsho
 		}
 		n.status = make([]graph.Status, n.Nodes())
 		for node, d := range n.Devices {
-			if s.devices[d.Path] = n; n.Cabled(node) {
+			s.devices[d.Path] = n
+			if n.Cabled(node) {
 				n.status[node] = r.status(d.Path)
 			}
 		}

@@ -66,7 +66,8 @@ func (c *deviceClock) note(source model.Time, now time.Time) string {
 		return ""
 	}
 
-	c.message, c.reported = cmp.Or(c.message, clockMessage(source.Std().Sub(now))), now
+	c.message = cmp.Or(c.message, clockMessage(source.Std().Sub(now)))
+	c.reported = now
 	return c.message
 }
 

@@ -211,7 +211,8 @@ func (h *Hub) Reconcile(ctx context.Context) {
 	defer h.done.Store(changes)
 	h.mu.Lock()
 	touched, replaced := h.touched, h.replaced
-	h.touched, h.replaced = map[model.ContextID]bool{}, map[model.ContextID]bool{}
+	h.touched = map[model.ContextID]bool{}
+	h.replaced = map[model.ContextID]bool{}
 	changedProfiles := h.changedProfiles
 	h.changedProfiles = nil
 	h.mu.Unlock()
@@ -231,7 +232,8 @@ func (h *Hub) Reconcile(ctx context.Context) {
 		if ran && !spec.Egress.Equal(before.Egress) {
 			replaced[id] = true // the restart closes connections that the old allow-list let through
 		}
-		if spec.Generation = before.Generation; replaced[id] {
+		spec.Generation = before.Generation
+		if replaced[id] {
 			spec.Generation++ // a device that moved needs a new sink
 		}
 		if exists {
@@ -388,7 +390,8 @@ func (h *Hub) checkParent(p *controller.Proposal, parent model.Value) error {
 // checkHiddenChildren refuses to remove the parent of a device that the caller may not view. That device
 // would stop as misconfigured, and the caller could neither know nor repair it.
 func (h *Hub) checkHiddenChildren(p *controller.Proposal) error {
-	folder, sight := folderOf(p.Tree, p.Path), subjects.SightOf(p.Tree, p.Rights, p.By)
+	folder := folderOf(p.Tree, p.Path)
+	sight := subjects.SightOf(p.Tree, p.Rights, p.By)
 	if sight.Sees(access.EverythingBelow(folder)) {
 		return nil
 	}

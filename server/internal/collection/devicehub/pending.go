@@ -81,7 +81,9 @@ func (b *pendingChildren) add(path model.Path, label string, schema *model.Schem
 		b.children[path.Base()] = u
 		h.sinks.Set(u.sink.id, u.sink)
 	}
-	u.label, u.schema, u.settings = label, schema, settings
+	u.label = label
+	u.schema = schema
+	u.settings = settings
 	return u.sink, nil
 }
 
@@ -130,7 +132,8 @@ func (b *pendingChildren) appendChanges(changes []store.Change) []store.Change {
 			h.sinks.Delete(u.sink.id)
 		default:
 			if u.schema != stored {
-				changes, stored = append(changes, store.PutSchema{Schema: u.schema}), u.schema
+				changes = append(changes, store.PutSchema{Schema: u.schema})
+				stored = u.schema
 			}
 			changes = append(changes, store.Create{ID: u.sink.id, Path: path, Label: u.label, Schema: u.schema.Hash, Settings: u.settings})
 		}

@@ -44,7 +44,8 @@ func (h *Hub) createTogether(parents []*pendingChildren) {
 		var conditions []model.ContextID
 		for len(rest) > 0 && len(changes) < maxPendingChildren && len(conditions) < store.MaxConditions {
 			if b := rest[0]; !b.inBackoff() {
-				changes, conditions = b.appendChanges(changes), append(conditions, b.parent)
+				changes = b.appendChanges(changes)
+				conditions = append(conditions, b.parent)
 			}
 			rest = rest[1:]
 		}

@@ -123,7 +123,8 @@ func (h *Hub) noteKept(device model.Path, change uint64, segments []string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if t := h.scraped[device]; t != nil {
-		t.kept, t.keptAt = append(t.kept[:0], segments...), change
+		t.kept = append(t.kept[:0], segments...)
+		t.keptAt = change
 	}
 }
 

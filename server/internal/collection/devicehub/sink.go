@@ -412,7 +412,8 @@ func (p *contextSink) Fail(quality model.Quality, _ model.Time) {
 	reported := p.hub.reportsFailure(s.path, quality)
 	p.hub.tree.Walk(s.path, nil, func(c *tree.Context) bool {
 		if controller.Own(c) && (!reported || c.Schema.Kind != devices.KindScrapeTarget) {
-			runs, ids = append(runs, slotsToFail(c, c.ID == p.id)...), append(ids, c.ID)
+			runs = append(runs, slotsToFail(c, c.ID == p.id)...)
+			ids = append(ids, c.ID)
 		}
 		return true
 	})

@@ -66,7 +66,8 @@ func (r routes) target(q *http.Request) (tree.Context, error) {
 	if err != nil {
 		return tree.Context{}, err
 	}
-	who, at := auth.CallerOf(q.Context()).Principal, model.Address{Path: path}
+	who := auth.CallerOf(q.Context()).Principal
+	at := model.Address{Path: path}
 	c, err := r.Router.Look(who, driver.Function, at)
 	if err != nil {
 		return c, err
@@ -139,7 +140,8 @@ func formAsJSON(body []byte) []byte {
 	object := map[string]any{}
 	for name, values := range form {
 		value := values[len(values)-1]
-		if object[name] = value; json.Valid([]byte(value)) && !driver.IsIdentifier(value) {
+		object[name] = value
+		if json.Valid([]byte(value)) && !driver.IsIdentifier(value) {
 			object[name] = json.RawMessage(value)
 		}
 	}

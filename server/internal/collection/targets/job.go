@@ -47,7 +47,8 @@ func checkJob(s devices.Settings) error {
 }
 
 func checkSource(s devices.Settings) error {
-	files, urls := controller.SplitList(s["files"].Text()), urlsOf(s)
+	files := controller.SplitList(s["files"].Text())
+	urls := urlsOf(s)
 	switch every := s["refresh_interval"].Duration(); {
 	case len(files)+len(urls) == 0 && !hasStatic(s):
 		return invalid.Setting("url", "set at least one of them", "a list of targets needs static_configs, files or url")

@@ -117,7 +117,8 @@ func (m *module) settingsOf(ctx context.Context, c *tree.Context) (s devices.Set
 	s = devices.Settings{}
 	for i := 0; c != nil && i < len(c.Schema.Settings) && err == nil; i++ {
 		declared := &c.Schema.Settings[i]
-		if s[declared.Name] = c.Setting(i); declared.Secret {
+		s[declared.Name] = c.Setting(i)
+		if declared.Secret {
 			s[declared.Name], err = m.Store.Secret(ctx, c.ID, declared.Name)
 		}
 	}

@@ -55,7 +55,8 @@ func (r *round) apply(ctx context.Context, wanted []promtargets.Target, present 
 	wanted = slices.DeleteFunc(wanted, func(t promtargets.Target) bool {
 		key := identity{t.Job, t.Instance, t.Labels}
 		twice := seen[key]
-		if seen[key] = true; twice {
+		seen[key] = true
+		if twice {
 			r.problems = append(r.problems, t.Instance+" is left out once, because two targets have the same labels: give each its own instance")
 		}
 		return twice
@@ -98,7 +99,8 @@ func (r *round) match(wanted []promtargets.Target, present []tree.Context) (matc
 		keys = append(keys, func(t promtargets.Target) identity { return identity{t.Job, t.Instance, ""} })
 	}
 
-	matched, taken = make([]*tree.Context, len(wanted)), map[model.ContextID]bool{}
+	matched = make([]*tree.Context, len(wanted))
+	taken = map[model.ContextID]bool{}
 	for _, key := range keys {
 		free := map[identity]*tree.Context{}
 		for i := range present {

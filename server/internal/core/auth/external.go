@@ -174,7 +174,8 @@ func (e *External) create(ctx context.Context, b binding, id *Identity, address 
 		if _, taken := e.env.Tree.Lookup(path); err != nil || taken {
 			continue
 		}
-		user, schema := e.env.Commits.NewID(), e.env.Kinds[controller.KindUser].Schema
+		user := e.env.Commits.NewID()
+		schema := e.env.Kinds[controller.KindUser].Schema
 		record, _ := json.Marshal(b) // plain fields
 		return user, name, e.commit(ctx, id, controller.OpCreate, path, address,
 			store.PutSchema{Schema: schema},

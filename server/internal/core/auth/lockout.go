@@ -40,7 +40,8 @@ type tries map[string][]time.Time
 // Begin counts an attempt, or refuses it. The error is the same whether or not the user exists, and
 // whether the name or the source is locked.
 func (l *lockout) Begin(name, source string) error {
-	name, source = triedName(name), doorstep.SourceOf(source)
+	name = triedName(name)
+	source = doorstep.SourceOf(source)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := l.now()
@@ -170,7 +171,8 @@ func (l *lockout) unlock(what string) bool {
 	delete(l.sources, what)
 	delete(l.outageSources, what)
 
-	typed, account := typedKey(what), "/"+strings.ToLower(what)
+	typed := typedKey(what)
+	account := "/" + strings.ToLower(what)
 	for key := range l.names {
 		if key == what || key == typed || strings.HasSuffix(key, account) {
 			was = was || !l.names.locked(key, now, MostTries).IsZero()

@@ -55,7 +55,8 @@ func (a *Auth) listMethods(ctx context.Context, by access.Principal, _ controlle
 		case err != nil:
 			method, detail = "password and TOTP", err.Error()
 		case f != nil:
-			method, detail = "password and TOTP", strconv.Itoa(len(f.Recovery))+" recovery codes left"
+			method = "password and TOTP"
+			detail = strconv.Itoa(len(f.Recovery)) + " recovery codes left"
 		case !slices.Contains(secrets[user.ID], SettingPassword):
 			method = "tokens only"
 		}
@@ -67,7 +68,8 @@ func (a *Auth) listMethods(ctx context.Context, by access.Principal, _ controlle
 
 // resetTOTP takes the same rights as setting the user's password.
 func (a *Auth) resetTOTP(ctx context.Context, by access.Principal, g controller.Arguments) ([]model.Argument, error) {
-	name, decider := g.Text("user", ""), a.Policies.Decider()
+	name := g.Text("user", "")
+	decider := a.Policies.Decider()
 	path, err := controller.UsersPath.Child(name)
 	if err != nil {
 		return nil, err

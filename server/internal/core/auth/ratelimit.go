@@ -168,7 +168,8 @@ func (l *limits) allowed(user string) (limit rate.Limit, burst int, streams int6
 	perSecond, atOnce := int64(defaultAPIRate), int64(defaultAPIBurst)
 	streams = defaultAPIStreams
 	if c, there := l.tree.Lookup(controller.SystemPath); there && c.Schema.SettingIndex(SettingAPIRate) >= 0 {
-		perSecond, atOnce = c.SettingNamed(SettingAPIRate).Int64(), c.SettingNamed(SettingAPIBurst).Int64()
+		perSecond = c.SettingNamed(SettingAPIRate).Int64()
+		atOnce = c.SettingNamed(SettingAPIBurst).Int64()
 		streams = c.SettingNamed(SettingAPIStreams).Int64()
 	}
 	if c, enabled := EnabledUser(l.tree, user); enabled {

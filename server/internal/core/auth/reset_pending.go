@@ -107,7 +107,8 @@ func (d *Directory) addPending(ctx context.Context, s *store.Store, r Reset) (Re
 // include merges an earlier pending reset of the same user into r, unless that one is outdated.
 func (r *Reset) include(earlier *Reset) {
 	if bytes.Equal(earlier.Replaces, r.Replaces) {
-		r.Hash, r.Admin = cmp.Or(r.Hash, earlier.Hash), r.Admin || earlier.Admin
+		r.Hash = cmp.Or(r.Hash, earlier.Hash)
+		r.Admin = r.Admin || earlier.Admin
 	}
 }
 

@@ -71,10 +71,12 @@ func (s *sessions) load(ctx context.Context, commits *controller.Commits, cluste
 		return nil
 	})
 
-	used, restore := map[string]time.Time{}, LastRestore(s.store)
+	used := map[string]time.Time{}
+	restore := LastRestore(s.store)
 	for key, r := range records {
 		current := r.Restore == restore || r.Restore == "" && clustered
-		if used[key] = r.Used; current && err == nil {
+		used[key] = r.Used
+		if current && err == nil {
 			if r.Restore == "" {
 				used[key] = time.Time{} // makes the record outdated
 			}

@@ -36,7 +36,9 @@ func (t *Tokens) read(ctx context.Context) {
 			t.byLogin[token.login.key] = token
 		}
 	}
-	t.byHash, t.known, t.unread = byHash, known, unread
+	t.byHash = byHash
+	t.known = known
+	t.unread = unread
 }
 
 // damagedToken reports whether a token failed to load because of its content. That is permanent,
@@ -79,7 +81,8 @@ func (t *Tokens) open(ctx context.Context, c *tree.Context) (*apiToken, error) {
 		return nil, err
 	}
 	if last, there := t.tree.Read(model.Address{Path: c.Path, Name: variableUsed}); there {
-		token.used, token.published = last.Sample.Value.Time(), true
+		token.used = last.Sample.Value.Time()
+		token.published = true
 	}
 	if last, there := t.tree.Read(model.Address{Path: c.Path, Name: VariableUsedFrom}); there {
 		token.address = last.Sample.Value.Text()

@@ -52,7 +52,8 @@ func (t *Tokens) Tell(ctx context.Context) {
 		if !fresh || !there || c.ID != token.ID {
 			continue
 		}
-		at, from := c.Schema.VariableIndex(variableUsed), c.Schema.VariableIndex(VariableUsedFrom)
+		at := c.Schema.VariableIndex(variableUsed)
+		from := c.Schema.VariableIndex(VariableUsedFrom)
 		if at < 0 || from < 0 {
 			continue
 		}

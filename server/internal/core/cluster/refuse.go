@@ -123,7 +123,8 @@ type oneConn struct {
 
 // Accept is as in net.Listener.
 func (l *oneConn) Accept() (conn net.Conn, err error) {
-	if conn, l.conn = l.conn, nil; conn != nil {
+	conn, l.conn = l.conn, nil
+	if conn != nil {
 		return conn, nil
 	}
 	<-l.done

@@ -70,7 +70,8 @@ func (p *Pulse) Run(ctx context.Context) error {
 
 // check wakes the waiters if anything changed since the last check.
 func (p *Pulse) check() {
-	changes, stalenessGeneration := p.tree.ChangeHead(), p.tree.OverlayGeneration()
+	changes := p.tree.ChangeHead()
+	stalenessGeneration := p.tree.OverlayGeneration()
 	if changes == p.changes && stalenessGeneration == p.stalenessGeneration {
 		return
 	}

@@ -156,7 +156,8 @@ func (m *Move) compare(before, after []selector) (lost, gained string) {
 
 	for _, path := range m.Contexts {
 		moved, _ := m.NewPath(path)
-		was, is := selecting(before, path), selecting(after, moved)
+		was := selecting(before, path)
+		is := selecting(after, moved)
 		if is == "" && lost == "" {
 			lost = was
 		}

@@ -116,7 +116,8 @@ func (r *Router) callAtomic(ctx context.Context, who access.Principal, q *Reques
 	}
 	defer unlock()
 
-	now, row := model.TimeOf(r.Now()), r.Ledger.rowChanges(q, model.FateStarted, nil)
+	now := model.TimeOf(r.Now())
+	row := r.Ledger.rowChanges(q, model.FateStarted, nil)
 	p := progress{id: q.ID, expiry: max(now, q.Until) + model.Time(RequestMemory)}
 	q.repeatable = true
 	begun, err := r.Commits.Do(ctx, store.Commit{

@@ -146,7 +146,8 @@ func (r *Router) Once(
 		return Response{Results: results, Command: q.command, Mirrored: true}, err
 	}
 
-	now, queueChanges := model.TimeOf(r.Now()), r.Ledger.rowChanges(q, model.FateStarted, nil)
+	now := model.TimeOf(r.Now())
+	queueChanges := r.Ledger.rowChanges(q, model.FateStarted, nil)
 	begun, err := r.Commits.Do(ctx, store.Commit{
 		Time: now, Start: &store.RequestStart{ID: q.ID, Digest: r.digest(who, q), Expiry: max(now, q.Until) + model.Time(RequestMemory)},
 		Changes: append(r.auditRows(ctx, who, q, audit.OutcomeBegun), queueChanges...),
@@ -195,7 +196,8 @@ func recordedResult(results []model.Argument, report *modelv1.CommandReport, err
 	case confidential:
 		outcome.Error = proto.FromError(model.Errorf(model.KindUnsupported, "it was already done, and its result is returned only once"))
 	default:
-		outcome.Results, outcome.Command = proto.FromArguments(results), report
+		outcome.Results = proto.FromArguments(results)
+		outcome.Command = report
 	}
 	recorded, failed := protobuf.Marshal(outcome)
 	if failed != nil || len(recorded) > store.MaxResultBytes {

@@ -51,7 +51,8 @@ func (f *followUps) remember(id store.RequestID, final *modelv1.CommandReport) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.recent == nil || len(f.recent) >= recentFinals {
-		f.older, f.recent = f.recent, map[store.RequestID]*modelv1.CommandReport{}
+		f.older = f.recent
+		f.recent = map[store.RequestID]*modelv1.CommandReport{}
 	}
 	f.recent[id] = final
 }

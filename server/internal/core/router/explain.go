@@ -110,7 +110,8 @@ func declare(c *tree.Context, name string, entity *access.Entity) (model.Right, 
 		return e.Right, true
 	}
 	if i := c.Schema.FunctionIndex(name); i >= 0 {
-		entity.Sort, entity.Local = model.EntryFunction, c.Schema.Functions[i].Local
+		entity.Sort = model.EntryFunction
+		entity.Local = c.Schema.Functions[i].Local
 		return c.Schema.Functions[i].Right, true
 	}
 	return model.RightNone, false

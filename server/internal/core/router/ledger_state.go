@@ -63,7 +63,9 @@ func (c sendState) afterLookup(attempt *attemptResult) (sendState, nextAction) {
 
 // beforeSend is the transition before a send.
 func (c sendState) beforeSend() sendState {
-	c.doubtBeforeSend, c.doubt, c.fate = c.doubt, true, model.FateSent
+	c.doubtBeforeSend = c.doubt
+	c.doubt = true
+	c.fate = model.FateSent
 	c.attempts++
 	return c
 }

@@ -40,7 +40,9 @@ func notAdministered(node string) error {
 
 // checkMountsOnly validates the move of a mount point, or of a path that only leads to mount points.
 func (b *batch) checkMountsOnly(request *Request, own []tree.Context) error {
-	r, from, to := b.router, b.moved.From, b.moved.To
+	r := b.router
+	from := b.moved.From
+	to := b.moved.To
 	if err := r.Decide(b.who, access.Entity{Path: from}, model.RightView, false).Err(request.Op.String(), request.address()); err != nil {
 		return err
 	}

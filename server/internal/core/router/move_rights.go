@@ -46,7 +46,8 @@ func isGained(before, after model.Right) bool { return after > before }
 // changedRight returns the new path of the first moved context on which a user's right changes,
 // among those that the caller sees. The two rights are equal if there is none.
 func (f *rewriter) changedRight(user access.Principal, differs func(before, after model.Right) bool) (path model.Path, before, after model.Right) {
-	was, will := f.base.policies.For(f.base.tree, user), f.base.policies.For(f.staged, user)
+	was := f.base.policies.For(f.base.tree, user)
+	will := f.base.policies.For(f.staged, user)
 	rulesAt := func(d *access.Decider, at model.Path) *access.Restriction {
 		return d.Restrict(user, []access.Mount{{Path: at}})
 	}

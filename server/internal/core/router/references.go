@@ -22,7 +22,8 @@ func (r *Router) mayName(who access.Principal, to model.Address) bool {
 			e = Entry{sort: model.EntryFunction}
 			known = c.Schema.FunctionIndex(to.Name) >= 0
 		}
-		if name = to.Name; !known {
+		name = to.Name
+		if !known {
 			return false
 		}
 	}

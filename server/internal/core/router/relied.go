@@ -17,7 +17,8 @@ const grantTries = 3
 func (q *Request) Gives() (to []model.Path, gives bool) {
 	for _, path := range q.paths() {
 		if controller.UsersPath.Contains(path) || controller.RolesPath.Contains(path) {
-			to, gives = append(to, path), true
+			to = append(to, path)
+			gives = true
 		}
 	}
 	return to, gives || slices.ContainsFunc(q.Edits, func(e Edit) bool { return e.Rights })

@@ -69,7 +69,8 @@ func (r *Remote) Load(ctx context.Context) error {
 
 	return r.cfg.Store.Records(ctx, space, "", func(name string, value []byte) error {
 		link, author, _ := strings.Cut(name, "/")
-		key, wire := access.AuthorKey{Link: link, Author: author}, &linkv1.Restriction{}
+		key := access.AuthorKey{Link: link, Author: author}
+		wire := &linkv1.Restriction{}
 		if proto.Unmarshal(value, wire) == nil {
 			all[key], r.used[key] = wire, time.Now()
 		}
@@ -169,7 +170,8 @@ func (r *Remote) commit(ctx context.Context, key access.AuthorKey, wire *linkv1.
 // publish puts a restriction into effect, or removes it if wire is nil.
 func (r *Remote) publish(key access.AuthorKey, wire *linkv1.Restriction) {
 	all := maps.Clone(r.All())
-	if all[key] = wire; wire == nil {
+	all[key] = wire
+	if wire == nil {
 		delete(all, key)
 		delete(r.used, key)
 	}

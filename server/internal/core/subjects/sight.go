@@ -83,7 +83,8 @@ func (s Sight) Transition(alert access.Entity, kind, text string) string {
 	if target, names := targetIn(root, kind, text); names {
 		subject := *alert.Subject
 		subject.Named = append(slices.Clip(subject.Named), target)
-		if alert.Subject = &subject; !s.Sees(alert) {
+		alert.Subject = &subject
+		if !s.Sees(alert) {
 			return "its target is hidden"
 		}
 	}

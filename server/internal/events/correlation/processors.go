@@ -79,7 +79,8 @@ func (p *processors) Run(ctx context.Context) error {
 	var lookups sync.WaitGroup
 	defer lookups.Wait()
 	lookups.Go(func() { p.names.Run(ctx) })
-	ticker, refresh := time.NewTicker(rulesTick), time.NewTicker(tableRefreshInterval)
+	ticker := time.NewTicker(rulesTick)
+	refresh := time.NewTicker(tableRefreshInterval)
 	defer ticker.Stop()
 	defer refresh.Stop()
 	for {
@@ -185,7 +186,9 @@ func (p *processors) checkAndPublish() {
 			proc.applied, proc.unread = proc.ready.Applied.Load(), proc.ready.Unread.Load()
 			if why := proc.usage.check(uint64(proc.ready.Tried.Load()), time.Duration(proc.ready.Took.Load())); why != "" {
 				p.log.Warn("a processor was stopped", "processor", proc.path, "why", why)
-				proc.state, proc.detail, proc.ready = RuleStopped, why, nil
+				proc.state = RuleStopped
+				proc.detail = why
+				proc.ready = nil
 				p.buildChain()
 			}
 		}

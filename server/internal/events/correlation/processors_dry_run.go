@@ -69,7 +69,8 @@ func (n *Correlation) dryRunProcessor(ctx context.Context, args controller.Argum
 			return
 		}
 		row := processedRow(s, &trial, spec.Drop)
-		if bytesLeft -= model.TableValue(&model.Table{Rows: [][]model.Value{row}}).Size(); bytesLeft > 0 {
+		bytesLeft -= model.TableValue(&model.Table{Rows: [][]model.Value{row}}).Size()
+		if bytesLeft > 0 {
 			table.Rows = append(table.Rows, row)
 		}
 	})

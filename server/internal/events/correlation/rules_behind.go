@@ -83,7 +83,8 @@ func (n *Correlation) listCauses(ctx context.Context, at *tree.Context, args con
 		return nil, err
 	}
 	q := behindQuery(n.Logs.All[model.LogEvent].Kept, filter, finding, to, wanted, belongs)
-	q.After, q.Limit = max(q.After, model.EventKey(args["after"].Int64())), limit
+	q.After = max(q.After, model.EventKey(args["after"].Int64()))
+	q.Limit = limit
 	page, err := n.Logs.All[model.LogEvent].Kept.Read(ctx, q)
 	if err != nil {
 		return nil, err

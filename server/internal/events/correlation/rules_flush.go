@@ -66,7 +66,8 @@ func (r *RuleRunner) flush(ctx context.Context) error {
 	var problems []error
 	for of := range r.pending {
 		left, err := recordAll(ctx, r.logs[of], r.pending[of])
-		if r.pending[of] = left; err != nil {
+		r.pending[of] = left
+		if err != nil {
 			r.outcomeUnknown = true
 			problems = append(problems, err)
 		}

@@ -59,7 +59,9 @@ func (r *RuleRunner) reload() {
 		}
 		return true
 	})
-	r.Rules, r.active, r.checkedPaths = next, len(set), 0
+	r.Rules = next
+	r.active = len(set)
+	r.checkedPaths = 0
 	if err := r.Engine.Set(set, idle...); err != nil {
 		r.log.Error("validated rules cannot be applied", "error", err)
 	}

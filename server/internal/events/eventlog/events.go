@@ -221,7 +221,8 @@ func (e *Log) publish(ctx context.Context) {
 		batch.Add(c.Slots.First+tree.Slot(variable), model.Sample{Value: v, Source: now})
 	}
 	for severity := model.SeverityDebug; severity <= model.SeverityCritical; severity++ {
-		dropped, numbered = dropped+stats.Dropped[severity], numbered+stats.Numbered[severity]
+		dropped = dropped + stats.Dropped[severity]
+		numbered = numbered + stats.Numbered[severity]
 		add(variableEventsDebug+int(severity-model.SeverityDebug), model.Int64(int64(stats.Numbered[severity])))
 	}
 	rate := 0.0

@@ -111,7 +111,8 @@ func percentilesOf(g *group) *apiv1.Sizes {
 	percentile := func(share float64) float64 {
 		passed := uint64(0)
 		for _, class := range classes {
-			if passed += g.sizes[class]; float64(passed) >= share*float64(g.count) {
+			passed += g.sizes[class]
+			if float64(passed) >= share*float64(g.count) {
 				return sizeOfClass(class)
 			}
 		}

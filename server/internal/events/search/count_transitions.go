@@ -81,7 +81,8 @@ func (c *Census) scan(ctx context.Context, q store.EventScan, sight EventSight, 
 
 // visibleCounts returns the part of a peer's counts that the caller may see here.
 func (m *Mount) visibleCounts(ctx context.Context, c *Census, counts map[model.EventClass]uint64) (map[model.EventClass]uint64, error) {
-	partly, names := c.partlyVisible(m.sight), map[string]bool{}
+	partly := c.partlyVisible(m.sight)
+	names := map[string]bool{}
 	maps.DeleteFunc(counts, func(class model.EventClass, _ uint64) bool {
 		otherName := c.Name != "" && c.Name != class.Name
 		if m.ownerOf(class.Context).IsZero() || class.Severity < c.Least || otherName {

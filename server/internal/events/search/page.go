@@ -12,9 +12,11 @@ import (
 // pageSize returns the page size: the requested limit, or fewer if they would not fit in one
 // response.
 func (s *Query) pageSize(all []model.KeptEvent) int {
-	size, maxBytes := 0, cmp.Or(s.Most, eventlog.MostFetched)
+	size := 0
+	maxBytes := cmp.Or(s.Most, eventlog.MostFetched)
 	for i := range all[:min(len(all), s.Limit)] {
-		if size += all[i].Size(); size > maxBytes && i > 0 {
+		size += all[i].Size()
+		if size > maxBytes && i > 0 {
 			return i
 		}
 	}

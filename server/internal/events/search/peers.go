@@ -36,7 +36,8 @@ func (p *PeerLimits) Admit(link string) (turns Turns, leave func(), err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.links == nil {
-		p.links, p.reading = map[string]*linkSearches{}, make(chan struct{}, MaxPeerReads)
+		p.links = map[string]*linkSearches{}
+		p.reading = make(chan struct{}, MaxPeerReads)
 	}
 	own := p.links[link]
 	switch {

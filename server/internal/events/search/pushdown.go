@@ -20,7 +20,8 @@ func pushdown(source, name string, where *condition.Condition, blind bool) store
 	p.Fields = where.Reads("fields")
 	p.Count = where.Reads("count")
 	p.Time = where.Reads("time")
-	p.AnyDigits, p.Exact = where.IgnoresDigits(), blind || !p.Fields
+	p.AnyDigits = where.IgnoresDigits()
+	p.Exact = blind || !p.Fields
 	p.Test = func(e *model.KeptEvent) bool {
 		// References also depend on the caller, so events that have them are left to EventSight.
 		return !p.Exact && slices.ContainsFunc(e.Fields, refers) || where.Holds(&condition.Subject{KeptEvent: e, Shown: router.Unreferred})

@@ -87,7 +87,8 @@ func (s *Query) Run(ctx context.Context, timeout time.Duration) searchAnswer {
 	defer cancel()
 	budget := &memoryBudget{all: &s.Node.gathered, consumer: s.Gathered}
 	defer budget.release()
-	local, mounts := &branch{ask: s.localBranch(), budget: budget}, s.Node.remote.Search(s)
+	local := &branch{ask: s.localBranch(), budget: budget}
+	mounts := s.Node.remote.Search(s)
 	branches := []*branch{local}
 	for _, m := range mounts {
 		branches = append(branches, &branch{ask: m.Ask, budget: budget})
@@ -116,7 +117,9 @@ func (s *Query) localBranch() askBranch {
 	sight := s.Sight(s.Below)
 	return func(ctx context.Context, after model.EventPlace, limit int) branchAnswer {
 		q := s.EventSearch
-		q.After, q.Limit, q.Wanted = after, limit, sight.Wanted
+		q.After = after
+		q.Limit = limit
+		q.Wanted = sight.Wanted
 		q.Pushdown = pushdown(s.Source, s.Name, s.Condition, s.Blind)
 		if s.Where != "" {
 			q.Where = sight.Holds
@@ -205,7 +208,9 @@ func (b *branch) next(ctx context.Context, after model.EventPlace, limit int) {
 	b.stuck = b.budget.truncate(&a)
 	b.Events, b.through = append(b.Events, a.Events...), a.through
 	if first {
-		b.outcome, b.nodes, b.more = SearchAnswered, a.nodes, a.more
+		b.outcome = SearchAnswered
+		b.nodes = a.nodes
+		b.more = a.more
 	}
 }
 

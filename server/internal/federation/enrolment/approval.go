@@ -64,7 +64,8 @@ func (l *Enrolment) ListProbes() []model.Argument {
 
 // selected returns the links that a call of approve or reject selects, and the names that match none.
 func (l *Enrolment) selected(ctx context.Context, args controller.Arguments) (found []tree.Context, unknown []string, err error) {
-	names, invitation := controller.SplitList(args.Text("probes", "")), args.Text("invitation", "")
+	names := controller.SplitList(args.Text("probes", ""))
+	invitation := args.Text("invitation", "")
 	all, err := l.reusables(ctx)
 	switch _, known := all[invitation]; {
 	case err != nil:
@@ -79,7 +80,8 @@ func (l *Enrolment) selected(ctx context.Context, args controller.Arguments) (fo
 
 	unknown = slices.Clone(names)
 	for _, c := range controller.DirectlyBelow(l.Tree, controller.LinksPath) {
-		link, peer := c.Path.Base(), c.SettingNamed(links.SettingPeer).Text()
+		link := c.Path.Base()
+		peer := c.SettingNamed(links.SettingPeer).Text()
 		matches := func(name string) bool { return name == link || name == peer }
 		if slices.ContainsFunc(names, matches) {
 			found = append(found, c)

@@ -48,7 +48,8 @@ func (l *Enrolment) Invite(ctx context.Context, arguments []model.Argument, by s
 	if err := l.checkNotReusable(ctx, name); err != nil {
 		return nil, err
 	}
-	role, dials := args.Text("role", ""), args.Text("dials", "joiner")
+	role := args.Text("role", "")
+	dials := args.Text("dials", "joiner")
 	if role != links.RoleConsumer && role != links.RoleProvider {
 		return nil, model.Errorf(model.KindInvalid, "role %q: use consumer or provider", role)
 	}

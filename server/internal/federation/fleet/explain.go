@@ -66,7 +66,8 @@ func (f *Fleet) explainPlan(err error) error {
 			p.Text = path + " is not visible from here"
 			p.Remedy = exportRemedy + "; if it was removed at the site, add `kind:`"
 		} else if secret := f.secretIn(p.Text); secret != "" {
-			p.Text, p.Remedy = "the site's export probably lacks secrets", secret+secretsRemedy
+			p.Text = "the site's export probably lacks secrets"
+			p.Remedy = secret + secretsRemedy
 		}
 	}
 	return &model.Error{Kind: model.KindInvalid, Err: problems}

@@ -106,7 +106,8 @@ func isSystem(c *tree.Context) bool {
 // nodes lists the nodes of which a principal sees anything, and the unlinked sites. A node that is
 // mounted twice is listed by its shortest route.
 func (f *Fleet) nodes(who access.Principal) []*site {
-	d, found := f.cfg.Router.Decider(), map[model.NodeID]*site{}
+	d := f.cfg.Router.Decider()
+	found := map[model.NodeID]*site{}
 	var mounts []tree.Context
 	f.cfg.Tree.Walk(model.Root, func(at model.Path) bool { return d.MayMatchBelow(who, at) }, func(c *tree.Context) bool {
 		if c.Schema.Kind == controller.KindMount {
@@ -170,7 +171,9 @@ func (f *Fleet) inventory(ctx context.Context, who access.Principal, given contr
 		var mount model.Value
 		switch {
 		case s.isUnlinked():
-			connection, id, status = "unlinked", "", "unknown"
+			connection = "unlinked"
+			id = ""
+			status = "unknown"
 			mount = model.String(s.unlinked.String())
 		case s.hops == 0:
 			connection = "local"

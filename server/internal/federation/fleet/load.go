@@ -37,7 +37,8 @@ func (r *reconciler) load(ctx context.Context, c *tree.Context) loaded {
 	if now.assignment, now.err = newAssignment(r.cfg.Tree, now.decider, c.Path, c.SettingNamed, secrets.Text()); now.err != nil {
 		return now
 	}
-	if now.id = c.ID; !now.author.Present(r.cfg.Tree, now.decider, c.Path, kindAssignment) {
+	now.id = c.ID
+	if !now.author.Present(r.cfg.Tree, now.decider, c.Path, kindAssignment) {
 		now.err = errors.New("its author no longer has access; assign it again to take it over")
 	}
 	return now

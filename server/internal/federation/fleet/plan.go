@@ -130,7 +130,8 @@ func notLocal(d *model.Setting) bool { return !d.Local }
 // keyed by their paths at the site. It refuses paths that belong to a node below the site, because
 // that node decides for itself whether it accepts assignments.
 func (f *Fleet) mirrored(a *assignment, s *site) (map[model.Path]tree.Context, error) {
-	found, d := map[model.Path]tree.Context{}, f.cfg.Router.Decider()
+	found := map[model.Path]tree.Context{}
+	d := f.cfg.Router.Decider()
 	for i := range a.files {
 		for _, path := range a.files[i].paths {
 			here, err := s.root.Join(path)
@@ -189,7 +190,8 @@ func (f *Fleet) planSite(a *assignment, s *site, contexts map[model.Path]tree.Co
 			for _, argument := range e.Settings {
 				shown.settings = append(shown.settings, argument.Name)
 			}
-			batch, p.changes = append(batch, edit), append(p.changes, shown)
+			batch = append(batch, edit)
+			p.changes = append(p.changes, shown)
 		}
 		if batch != nil {
 			p.batches = append(p.batches, batch)

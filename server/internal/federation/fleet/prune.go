@@ -98,7 +98,8 @@ func (f *Fleet) planPruning(outcomes []*outcome, who access.Principal) *prunePla
 
 	all, size := slices.Concat(removable, kept), 0
 	for i, row := range all {
-		if size += 2 * len(row.context.Path.String()); i == maxPruned || size > maxPrunedBytes {
+		size += 2 * len(row.context.Path.String())
+		if i == maxPruned || size > maxPrunedBytes {
 			return &prunePlan{rows: all[:i], more: len(all) - i}
 		}
 	}

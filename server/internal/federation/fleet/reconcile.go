@@ -143,7 +143,8 @@ func (r *reconciler) pass(ctx context.Context, all []tree.Context) {
 	forced := r.forced
 	r.forced = map[target]bool{}
 	r.mu.Unlock()
-	current, reports := map[model.ContextID]loaded{}, map[model.ContextID][]*outcome{}
+	current := map[model.ContextID]loaded{}
+	reports := map[model.ContextID][]*outcome{}
 	claims := map[claim]model.Path{}
 	seen := map[target]bool{}
 	records := map[string]string{}
@@ -152,13 +153,15 @@ func (r *reconciler) pass(ctx context.Context, all []tree.Context) {
 	for i := range all {
 		c := &all[i]
 		a := r.load(ctx, c)
-		if current[c.ID] = a; a.err != nil {
+		current[c.ID] = a
+		if a.err != nil {
 			continue
 		}
 		sites := r.sitesOf(a.assignment)
 		for _, s := range sites {
 			t := target{c.ID, s.Node}
-			if seen[t] = true; r.progress[t] == nil {
+			seen[t] = true
+			if r.progress[t] == nil {
 				r.progress[t] = &progress{}
 			}
 			if forced[t] { // it is pending again, also if the site is offline now
@@ -241,7 +244,8 @@ func (r *reconciler) step(ctx context.Context, a *assignment, s *site, held bool
 		return finish(stateFailed, err.Error())
 	}
 	offline := r.offlineSince(s.system.Path) != 0 || managed.Quality.Level != model.Good
-	if o.plan = p.plan; p.running == nil && (offline || p.version != a.version) {
+	o.plan = p.plan
+	if p.running == nil && (offline || p.version != a.version) {
 		p.retryNow()
 	}
 	paused := held || !a.enabled
@@ -290,7 +294,9 @@ func (r *reconciler) replan(a *assignment, s *site, p *progress, fresh bool, cla
 		return err
 	}
 	if p.assignment != a || p.fresh != fresh || !maps.EqualFunc(p.contexts, contexts, func(a, b tree.Context) bool { return a.Change == b.Change }) {
-		p.assignment, p.fresh, p.contexts = a, fresh, contexts
+		p.assignment = a
+		p.fresh = fresh
+		p.contexts = contexts
 		p.plan, p.planErr = r.planSite(a, s, contexts, fresh)
 	}
 	return p.planErr

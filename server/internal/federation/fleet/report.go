@@ -66,7 +66,8 @@ func (r *reconciler) publish(all []tree.Context, reports map[model.ContextID][]*
 			batch.Add(c.Slots.First+tree.Slot(j), model.Sample{Value: v, Source: model.TimeOf(r.cfg.Now())})
 		}
 	}
-	if r.published = published; len(batch.Slots) > 0 {
+	r.published = published
+	if len(batch.Slots) > 0 {
 		r.cfg.Tree.Publish(&batch)
 	}
 }

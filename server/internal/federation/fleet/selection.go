@@ -85,7 +85,8 @@ func selectsSite(pattern model.Pattern, root model.Path) bool {
 func (f *Fleet) sitesOf(a *assignment) []*site { return f.selected(a.author.Principal, a.Selection) }
 
 func (f *Fleet) selected(who access.Principal, chosen Selection) []*site {
-	d, found := f.cfg.Router.Decider(), map[model.NodeID]*site{}
+	d := f.cfg.Router.Decider()
+	found := map[model.NodeID]*site{}
 	var all []*site
 	for _, pattern := range chosen.sites {
 		f.cfg.Tree.Walk(pattern.Prefix(), pattern.MayMatchBelow, func(c *tree.Context) bool {

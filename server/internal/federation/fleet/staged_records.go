@@ -62,7 +62,8 @@ type storedSource struct {
 }
 
 func (r *reconciler) loadStagings(ctx context.Context) error {
-	r.stagings, r.unstaged = map[string]*staging{}, map[model.ContextID]*assignment{}
+	r.stagings = map[string]*staging{}
+	r.unstaged = map[model.ContextID]*assignment{}
 	err := r.cfg.Store.Records(ctx, stagingSpace, "", func(key string, value []byte) error {
 		st := &staging{}
 		if packed.Decode(value, st) == nil && st.Rollout != nil {

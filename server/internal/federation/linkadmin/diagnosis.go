@@ -242,7 +242,8 @@ func (e *linkExplainer) checkOwnCertificate() {
 		e.findings = append(e.findings, f)
 	}
 	for _, f := range doctor.Clock(e.now) {
-		if f.Check = "own clock"; f.State == doctor.Unknown || f.State == doctor.Warning {
+		f.Check = "own clock"
+		if f.State == doctor.Unknown || f.State == doctor.Warning {
 			f.State = doctor.Skipped // it matters only if the clocks differ, which is reported separately
 			f.Remedy = ""
 		}

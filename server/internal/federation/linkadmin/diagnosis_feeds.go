@@ -46,7 +46,8 @@ func (e *linkExplainer) checkMounts() {
 		return
 	}
 	for _, c := range mounts {
-		check, wanted := "mount "+c.Path.Base(), c.SettingNamed(links.SettingExport).Text()
+		check := "mount " + c.Path.Base()
+		wanted := c.SettingNamed(links.SettingExport).Text()
 		if err := links.CheckMount(e.Tree, c.SettingNamed(controller.SettingPath).Text(), c.Path); err != nil {
 			what, _ := splitError(err)
 			e.report(check, doctor.Failed, "set another path: banyan set "+c.Path.String()+":path /PATH", "its mount point is taken: %s", what)

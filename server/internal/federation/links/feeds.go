@@ -77,7 +77,8 @@ func CheckExported(p *controller.Proposal) error {
 // CheckMounted refuses a mount whose link is missing, has the wrong role or is at its limit, or
 // whose export is already mounted.
 func CheckMounted(p *controller.Proposal) error {
-	name, export := p.After(controller.SettingLink).Text(), p.After(SettingExport).Text()
+	name := p.After(controller.SettingLink).Text()
+	export := p.After(SettingExport).Text()
 	if err := checkLink(p.Tree, controller.SettingLink, name, RoleConsumer); err != nil {
 		return err
 	}

@@ -265,7 +265,8 @@ func wantedText(rules []follow.InterestRule) string {
 	rest := rules
 	text := intervalLive
 	if rules[0].Pattern.Equal(model.Everything) {
-		text, rest = writeInterval(rules[0].Pace.Interval), rules[1:]
+		text = writeInterval(rules[0].Pace.Interval)
+		rest = rules[1:]
 	}
 	const limit = 3
 	for n, r := range rest {

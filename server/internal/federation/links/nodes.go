@@ -81,7 +81,8 @@ func (l *Links) ListNodes() []model.Argument {
 func (l *Links) routeState(n *eventlog.NodeBelow) (line, since model.Value) {
 	hops, _ := l.Hub.FreshnessOf(n.Path, n.Route)
 	for i := range hops {
-		line, since = model.String(string(hops[i].State)), model.Value{}
+		line = model.String(string(hops[i].State))
+		since = model.Value{}
 		if hops[i].Since != 0 {
 			since = model.Instant(hops[i].Since)
 		}

@@ -130,9 +130,13 @@ func (l *Links) publishMount(c *tree.Context, feed *peering.FeedStatus, reason s
 		m.store.Confirm(feed.Heard, !feed.Stale)
 	}
 	l.mu.RUnlock()
-	state, detail, since := "good", "", feed.Since
+	state := "good"
+	detail := ""
+	since := feed.Since
 	if o, stale := l.Tree.Staleness(path); stale && o.Before == 0 {
-		state, detail, since = "stale", cmp.Or(reason, o.Hop), o.Since
+		state = "stale"
+		detail = cmp.Or(reason, o.Hop)
+		since = o.Since
 	}
 	switch {
 	case feed.State == peering.StateWithdrawn, feed.State == peering.StateRefused:
@@ -218,7 +222,8 @@ func (l *Links) PublishChanged(rows []tree.Context, mounts map[string][]tree.Con
 		}
 		state, detail := "invited", "nobody has joined yet"
 		if c.SettingNamed(SettingPeer).Text() != "" {
-			state, detail = "incomplete", "the link's settings are invalid; see the log"
+			state = "incomplete"
+			detail = "the link's settings are invalid; see the log"
 		}
 		l.PublishValues(c, map[string]model.Value{VariableState: model.String(state), controller.VariableDetail: model.String(detail)})
 	}

@@ -85,7 +85,8 @@ func (r *renewals) startDue(ctx context.Context, work *sync.WaitGroup) {
 	r.links.mu.RLock()
 	mounted := r.links.mounted
 	r.links.mu.RUnlock()
-	now, decider := time.Now(), r.links.Config.Policies.Decider()
+	now := time.Now()
+	decider := r.links.Config.Policies.Decider()
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -142,7 +143,8 @@ func (r *renewals) renew(ctx context.Context, link string, stored []*linkv1.Rest
 	var all, changed []*linkv1.Restriction
 	for _, held := range stored {
 		current := r.links.Config.Authors.Renew(ctx, held, provider)
-		if all = append(all, current); !bytes.Equal(current.GetRights(), held.GetRights()) {
+		all = append(all, current)
+		if !bytes.Equal(current.GetRights(), held.GetRights()) {
 			changed = append(changed, current)
 		}
 	}

@@ -57,7 +57,8 @@ func (l *Links) Forward(ctx context.Context, who access.Principal, q router.Requ
 	if err != nil {
 		return router.Response{}, err
 	}
-	request.Principal, request.Export = l.PrincipalOf(who), p.Export
+	request.Principal = l.PrincipalOf(who)
+	request.Export = p.Export
 	if !q.OfNode {
 		if request.Principal.Restriction, err = l.Config.Authors.Restrict(who, l.providerOf(p.Link)); err != nil {
 			return router.Response{}, err

@@ -163,7 +163,9 @@ func (s *Sent) due() bool {
 		return false
 	}
 	s.mu.Lock()
-	exists, header, failed := s.sum != nil, s.header, s.failed
+	exists := s.sum != nil
+	header := s.header
+	failed := s.failed
 	s.mu.Unlock()
 	if !failed.IsZero() && s.backups.Config.Now().Sub(failed) < s.interval() {
 		return false // do not keep retrying on a full disk

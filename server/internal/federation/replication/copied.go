@@ -154,7 +154,9 @@ func (l *CopiedLog) finishFetching(ctx context.Context) bool {
 
 // fetch fetches missing events, newest first, until none are missing.
 func (l *CopiedLog) fetch(ctx context.Context) {
-	failures, size, quickest := 0, firstFetch, requestTimeout
+	failures := 0
+	size := firstFetch
+	quickest := requestTimeout
 	var last pendingWrite
 	for {
 		linked, news := l.linked.Next(), l.news.Next()

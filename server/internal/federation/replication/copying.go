@@ -153,7 +153,8 @@ func (r *Copying) pollOffers(ctx context.Context) error {
 		for _, log := range r.Logs {
 			log.fetchMissing(ctx)
 		}
-		q.Epoch, q.WaitNanoseconds = answer.GetEpoch(), int64(maxOfferWait*3/4)
+		q.Epoch = answer.GetEpoch()
+		q.WaitNanoseconds = int64(maxOfferWait * 3 / 4)
 	}
 }
 

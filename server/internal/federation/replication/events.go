@@ -112,7 +112,8 @@ func (x *eventExports) Fetch(ctx context.Context, link string, q *linkv1.FetchEv
 		return nil, err
 	}
 	defer leave()
-	filter, log := x.Telling(e), x.replication.logs.All[q.GetLog()].Kept
+	filter := x.Telling(e)
+	log := x.replication.logs.All[q.GetLog()].Kept
 	filter.copied = true
 	if filter.where, err = condition.Optional(q.GetWhere()); err != nil {
 		return nil, err

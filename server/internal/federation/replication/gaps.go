@@ -161,7 +161,8 @@ func (x *eventExports) recordLoss(ctx context.Context, e *EventExport, link stri
 		if wish.GetLog() < 0 || int(wish.GetLog()) >= int(model.Logs) {
 			continue
 		}
-		of, to := model.Log(wish.GetLog()), x.replication.logs.All[model.LogEvent]
+		of := model.Log(wish.GetLog())
+		to := x.replication.logs.All[model.LogEvent]
 		count := e.newLosses(link, of, wish.GetLost())
 		at, exists := x.replication.LinkNamed(link)
 		if count == 0 || !exists {

@@ -105,7 +105,8 @@ func (x *eventExports) OfferOf(ctx context.Context, e *EventExport, link string,
 	if full || wish.GetAt()>>setBits != set {
 		since = 0
 	}
-	newest, to := log.Last(), offerKey{link, wish.GetLog(), least}
+	newest := log.Last()
+	to := offerKey{link, wish.GetLog(), least}
 	if since > 0 && !flush && log.LostAt() <= since {
 		var more bool
 		if more, undecided, err = x.hasNewEvents(ctx, e, to, wish.GetAt(), log); err != nil || !more {
@@ -130,7 +131,8 @@ func (x *eventExports) OfferOf(ctx context.Context, e *EventExport, link string,
 	offer.At = set<<setBits | since
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.offered[to] = (offerState{at: offer.GetAt(), key: newest}); truncated {
+	e.offered[to] = (offerState{at: offer.GetAt(), key: newest})
+	if truncated {
 		delete(e.offered, to) // so that the next request is answered at once
 	}
 	return offer, undecided, nil
@@ -182,7 +184,8 @@ func (x *eventExports) hasNewEvents(ctx context.Context, e *EventExport, to offe
 	if err != nil || len(page.Events) > 0 {
 		return true, false, err
 	}
-	if last.key, last.waits = page.Reached, waits; held > 0 {
+	last.key, last.waits = page.Reached, waits
+	if held > 0 {
 		last.key = held - 1
 	}
 	e.mu.Lock()

@@ -25,7 +25,8 @@ func (r *Copying) withinQuota(ctx context.Context, wanted []model.EventRange, si
 			break
 		}
 		m.First = m.Last - min(m.Last-m.First, quota-1)
-		cut, quota = append(cut, m), quota-(m.Last-m.First+1)
+		cut = append(cut, m)
+		quota = quota - (m.Last - m.First + 1)
 	}
 	return cut, size, nil
 }

@@ -115,7 +115,8 @@ func (s *Service) runPass(ctx context.Context, r *rollout, workers *sync.WaitGro
 	for _, target := range r.matched {
 		if target.State == stateTrial && time.Since(target.answered) > missingAfter {
 			next := target.progress
-			next.State, next.Detail = stateMissing, "it has not answered for 30 minutes of its trial"
+			next.State = stateMissing
+			next.Detail = "it has not answered for 30 minutes of its trial"
 			_ = s.advance(ctx, r, target, next) // the next pass tries again
 		}
 		if s.isDue(r, target) && asking < maxWorkers {

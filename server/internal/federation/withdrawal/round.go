@@ -77,7 +77,8 @@ func (s *Service) runRound(ctx context.Context) (err error) {
 		if p == nil {
 			p = &mountState{Mount: m}
 		}
-		if current[m] = p; len(p.unanswered) > 0 {
+		current[m] = p
+		if len(p.unanswered) > 0 {
 			probes.Go(func() error { s.probe(ctx, p); return nil })
 		}
 	}
@@ -95,7 +96,8 @@ func (s *Service) runRound(ctx context.Context) (err error) {
 		}
 
 		if _, hasChanged := changed[m]; hasChanged || next.losses != p.losses || time.Now().After(p.due) {
-			next.due, next.unanswered = time.Now().Add(recheckEvery), map[model.NodeID]Entry{}
+			next.due = time.Now().Add(recheckEvery)
+			next.unanswered = map[model.NodeID]Entry{}
 			*p, round.mounts[m.Path] = next, p
 		}
 	}
@@ -162,7 +164,8 @@ func Judge[T any](ctx context.Context, r *Round, items []T, entryOf func(T) Entr
 		entries, asked := make([]Entry, 0, len(candidates)), candidates[:0]
 		for _, i := range candidates {
 			if e := entryAt(i); r.MountOf(e.Path) == m { // otherwise it has just moved, and stays undecided
-				entries, asked = append(entries, e), append(asked, i)
+				entries = append(entries, e)
+				asked = append(asked, i)
 			}
 		}
 		asking.Go(func() error {
@@ -220,7 +223,8 @@ func (s *Service) judgeMount(ctx context.Context, p *mountState, entries []Entry
 		var indexes []int
 		for ; next < len(entries) && len(page) < size; next++ {
 			if e := entries[next]; changed || e.Context.Node != p.Peer() || e.Withheld != 0 {
-				page, indexes = append(page, e), append(indexes, next)
+				page = append(page, e)
+				indexes = append(indexes, next)
 			} else {
 				verdicts[next].State = Unchanged
 			}

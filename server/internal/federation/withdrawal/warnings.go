@@ -28,7 +28,8 @@ func (s *Service) Warnings(by access.Principal, after controller.View) (warnings
 		if link.SettingNamed(links.SettingPeer).Text() == "" {
 			continue // nobody has joined
 		}
-		had, has := s.viewsOf(s.cfg.Tree, link.Path), s.viewsOf(after, link.Path)
+		had := s.viewsOf(s.cfg.Tree, link.Path)
+		has := s.viewsOf(after, link.Path)
 
 		what := ""
 		if lost := s.lossOf(had, has, &link, by); !lost.empty() {

@@ -101,7 +101,8 @@ func (w *widget) fillVariables(names []string) (err error) {
 				err = fmt.Errorf("%.40s is not one of the dashboard's variables", found)
 			}
 			wholePath := !short && first == 0
-			if first = -1; wholePath {
+			first = -1
+			if wholePath {
 				return "/" + name
 			} else if short {
 				return name

@@ -66,7 +66,9 @@ func (s *service) variables(display *tree.Context, now time.Time) map[string]mod
 		state, issuer = "suspended", c.Issuer
 		if _, scope := s.current(auth.TokenHash(c.Hash)); scope != nil {
 			c.mu.Lock()
-			state, connected, from = "valid", now.Sub(c.used) < connectedFor, c.from
+			state = "valid"
+			connected = now.Sub(c.used) < connectedFor
+			from = c.from
 			c.mu.Unlock()
 		}
 	}

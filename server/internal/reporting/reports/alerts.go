@@ -55,7 +55,8 @@ func (r *run) occurrences(ctx context.Context) ([]*occurrence, error) {
 			return nil, err
 		}
 		r.addMissing(page.GetMissing()...)
-		moreMissing, damaged = max(moreMissing, int64(page.GetMoreMissing())), damaged+int64(page.GetDamaged())
+		moreMissing = max(moreMissing, int64(page.GetMoreMissing()))
+		damaged = damaged + int64(page.GetDamaged())
 		for _, e := range page.GetEvents() {
 			if e.GetName() == eventRaised {
 				if o := r.occurrenceOf(e); o != nil {
@@ -68,7 +69,8 @@ func (r *run) occurrences(ctx context.Context) ([]*occurrence, error) {
 		if len(raised)+len(waits) > maxAlertEvents {
 			return nil, model.Errorf(model.KindExhausted, "there are more than %d alerts and acknowledgements since the period began: choose a shorter one", maxAlertEvents)
 		}
-		if q.After = page.GetCursor(); q.GetAfter() == "" {
+		q.After = page.GetCursor()
+		if q.GetAfter() == "" {
 			break
 		}
 	}

@@ -63,7 +63,8 @@ func (r *run) availability(ctx context.Context) error {
 	verdicts := map[string]int64{}
 	for i, s := range all {
 		u, name := &uptimes[i], uptimes[i].name()
-		observed, verdict := u.Spent(tally.Up)+u.Spent(tally.Down), u.Verdict(r.target)
+		observed := u.Spent(tally.Up) + u.Spent(tally.Down)
+		verdict := u.Verdict(r.target)
 		cells := []any{name, s.owner.Name, nil, share(observed, observed+u.Spent(tally.Unknown)), nil, u.Spent(tally.Unknown), nil, nil, verdict}
 		if observed > 0 {
 			cells[2] = share(u.Spent(tally.Up), observed+u.Spent(tally.Unknown))

@@ -42,7 +42,8 @@ func pivot(t *document.Table, column string, nameOf func(document.Row) string) (
 			index[name] = i
 			all = append(all, document.Series{Name: name})
 		}
-		if all[i].Points = append(all[i].Points, document.PointOf(cell(t, row, column), row.Inexact)); i == 0 {
+		all[i].Points = append(all[i].Points, document.PointOf(cell(t, row, column), row.Inexact))
+		if i == 0 {
 			periods = append(periods, document.Text(cell(t, row, "period")))
 		}
 	}
@@ -107,7 +108,8 @@ func ranking(t *document.Table, rows []document.Row, c document.Chart, divisor f
 		s := document.Series{Name: name}
 		for _, row := range rows {
 			p := document.PointOf(cell(t, row, name), row.Inexact && len(columns) == 1)
-			if s.Points = append(s.Points, p); p.Value != nil {
+			s.Points = append(s.Points, p)
+			if p.Value != nil {
 				*p.Value /= divisor
 			}
 		}

@@ -54,7 +54,8 @@ func (r *run) consumption(ctx context.Context) error {
 	if len(all)*(len(r.steps)+1) > document.MaxRows {
 		return model.Errorf(model.KindExhausted, "the report has more than %d rows: select fewer counters or a longer step", document.MaxRows)
 	}
-	usage, changes := make([][]tally.Usage, len(all)), r.meterChanges(all)
+	usage := make([][]tally.Usage, len(all))
+	changes := r.meterChanges(all)
 	meterings := r.meterings(all)
 	err = inParallel(ctx, len(all), func(ctx context.Context, i int) (err error) {
 		usage[i], err = r.meter(ctx, all[i], meterings[i], changes[all[i]])

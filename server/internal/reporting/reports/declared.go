@@ -94,7 +94,8 @@ func (r *run) declarationOf(s *series, all []declaration) (chosen tally.Declarat
 // of a power series to the unit of its consumption.
 func (r *run) meterings(all []*series) []metering {
 	declarations := r.declarations()
-	meterings, byType := make([]metering, len(all)), map[tally.Type][]string{}
+	meterings := make([]metering, len(all))
+	byType := map[tally.Type][]string{}
 	var disputed []string
 
 	for i, s := range all {

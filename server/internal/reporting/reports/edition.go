@@ -64,7 +64,8 @@ func (s *Service) makeEdition(ctx context.Context, who access.Principal, c *tree
 }
 
 func mailOf(doc *document.Document) mailText {
-	subject, lines := doc.Title+": "+doc.Subtitle, []string{doc.Title, doc.Subtitle, ""}
+	subject := doc.Title + ": " + doc.Subtitle
+	lines := []string{doc.Title, doc.Subtitle, ""}
 	if problems := doc.Problems(); len(problems) > 0 {
 		subject += " (incomplete)"
 		lines = append(lines, "This report is incomplete.", doc.Labelled(strings.Join(limitProblems(problems), "\n")), "")

@@ -110,7 +110,8 @@ func (r *run) mergeUnits(fields []field) (merged []field, parts map[field][]fiel
 			if slices.ContainsFunc(merged, func(m field) bool { return m.name == f.name }) && !slices.Contains(apart, f.name) {
 				apart = append(apart, f.name)
 			}
-			merged, parts[f] = append(merged, f), []field{f}
+			merged = append(merged, f)
+			parts[f] = []field{f}
 			continue
 		}
 		was := merged[i]
@@ -140,7 +141,8 @@ func (r *run) aggregate(members []*entry, fields []field, parts map[field][]fiel
 			}
 		}
 		for _, name := range r.aggregates {
-			if cells = append(cells, nil); len(values) > 0 {
+			cells = append(cells, nil)
+			if len(values) > 0 {
 				cells[len(cells)-1] = aggregates[name](values)
 			}
 		}

@@ -42,7 +42,8 @@ func checkDelivery(p *controller.Proposal, now time.Time) error {
 	if format := p.After(settingFormat).Text(); document.MediaTypes[format] == "" {
 		return invalid.Setting(settingFormat, "use pdf, xlsx, csv or html", "there is no format %.20q", format)
 	}
-	expression, channel := p.After(settingSchedule).Text(), p.After(settingChannel).Text()
+	expression := p.After(settingSchedule).Text()
+	channel := p.After(settingChannel).Text()
 	if expression != "" {
 		first, err := schedule.Next(expression, now)
 		if err != nil {

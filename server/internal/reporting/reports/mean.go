@@ -82,7 +82,8 @@ func (w *weigher) means(ctx context.Context, address model.Address, step int, ra
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.stepMeans[address] = means; len(w.stepMeans)*len(steps) > maxMeans {
+	w.stepMeans[address] = means
+	if len(w.stepMeans)*len(steps) > maxMeans {
 		return nil, model.Errorf(model.KindExhausted, "the report needs more than %d means: select fewer series or a longer step", maxMeans)
 	}
 	return means[step : step+1], nil

@@ -59,7 +59,8 @@ func (r *run) readMeter(ctx context.Context, s *series, m usageFeed) error {
 	}
 	now := r.cfg.Now().UnixMilli() + 1
 	end, err := r.replay(ctx, s, from, min(until, now), m)
-	if near = roundUp(until, archive.Day) + nearDays*archive.Day; err == nil && end == until {
+	near = roundUp(until, archive.Day) + nearDays*archive.Day
+	if err == nil && end == until {
 		err = r.feedSurroundings(ctx, s, m, [2]int64{until, min(near, now)}, [2]int64{near, min(near+farDays*archive.Day, now)})
 	}
 	m.Gap(time.UnixMilli(end))
@@ -78,7 +79,8 @@ func (r *run) feedSurroundings(ctx context.Context, s *series, m replayer, near,
 	}
 	if err == nil && count < enoughReadings && !s.unanswered {
 		var more []rollups
-		if more, err = r.readRollups(ctx, s, far[0], far[1], archive.Day); far[0] < near[0] {
+		more, err = r.readRollups(ctx, s, far[0], far[1], archive.Day)
+		if far[0] < near[0] {
 			parts, more = more, parts
 		}
 		parts = slices.Concat(parts, more)
@@ -124,7 +126,8 @@ func meterBuckets(m *tally.Meter, buckets []archive.Bucket) {
 // meterBucket adds the first and last reading of a rollup. In an estimated rollup, only the last
 // reading is reliable.
 func meterBucket(m *tally.Meter, b *archive.Bucket) {
-	first, last := time.UnixMilli(b.FirstTime), time.UnixMilli(b.ReadTime)
+	first := time.UnixMilli(b.FirstTime)
+	last := time.UnixMilli(b.ReadTime)
 	if !b.Estimated {
 		m.Reading(first, b.First)
 	}
@@ -141,7 +144,8 @@ func meterBucket(m *tally.Meter, b *archive.Bucket) {
 // meterFalls adds the highest and then the lowest reading of a rollup, as they would occur in a
 // reset. It marks the meter as doubtful if at most one reset does not explain the rollup's increase.
 func meterFalls(m *tally.Meter, b *archive.Bucket) {
-	first, last := time.UnixMilli(b.FirstTime), time.UnixMilli(b.ReadTime)
+	first := time.UnixMilli(b.FirstTime)
+	last := time.UnixMilli(b.ReadTime)
 	third := last.Sub(first) / 3
 	if b.Max > b.Last && (b.Max > b.First || b.Estimated) {
 		m.Rough(first.Add(third), b.Max)

@@ -95,7 +95,8 @@ func mayConfigure(p *controller.Proposal, meter model.Address) bool {
 // meterChanges returns the recorded changes of each counter, in order. They apply whether or not the
 // user may see their contexts, because they reveal only readings of a counter that the user may read.
 func (r *run) meterChanges(all []*series) map[*series][]tally.Change {
-	byAddress, found := map[model.Address]*series{}, map[*series][]tally.Change{}
+	byAddress := map[model.Address]*series{}
+	found := map[*series][]tally.Change{}
 	for _, s := range all {
 		byAddress[s.address()] = s
 	}

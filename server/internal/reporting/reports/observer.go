@@ -125,13 +125,16 @@ func (o *observer) rollups(part rollups) error {
 	}
 	o.begin(part.buckets[0].Begin, part.buckets[0].Gap && part.buckets[0].Count == 0)
 	for _, b := range part.filled() {
-		low, high, at := b.Min, b.Max, max(b.Time, o.added)
+		low := b.Min
+		high := b.Max
+		at := max(b.Time, o.added)
 		if b.Count == 0 {
 			low, high = previous.Last, previous.Last
 		} else if previous.Holds && b.Begin > b.Time {
 			low, high = min(low, previous.Last), max(high, previous.Last)
 		}
-		if previous = b; b.Time+part.step <= o.added {
+		previous = b
+		if b.Time+part.step <= o.added {
 			continue
 		}
 		spans := [][3]float64{{low, high, float64(b.Held)}}

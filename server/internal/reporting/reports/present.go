@@ -76,7 +76,8 @@ func (r *run) addLabels(texts []string, removed map[model.Path]tree.Context) {
 	for _, text := range texts {
 		path, name, _ := strings.Cut(text, ":")
 		if at, err := model.ParsePath(path); err == nil {
-			if addresses[text] = (model.Address{Path: at, Name: name}); name != "" {
+			addresses[text] = (model.Address{Path: at, Name: name})
+			if name != "" {
 				variables[name] = true
 			}
 		}

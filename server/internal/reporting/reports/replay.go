@@ -39,14 +39,16 @@ func (r *run) fetch(ctx context.Context, s *series, from, until, step int64, lim
 
 	got := &all[0]
 	if got.Failure != "" {
-		if s.unanswered = true; got.Failure != history.NotFound { // NotFound means that it has just been hidden
+		s.unanswered = true
+		if got.Failure != history.NotFound { // NotFound means that it has just been hidden
 			r.addMissing(history.Missing(s.owner, s.Path, got.Failure))
 		}
 		if !got.Copied {
 			return &archive.Result{}, nil
 		}
 	}
-	s.keptFrom, s.unrecorded = max(s.keptFrom, got.KeptFrom), s.unrecorded || got.Unrecorded
+	s.keptFrom = max(s.keptFrom, got.KeptFrom)
+	s.unrecorded = s.unrecorded || got.Unrecorded
 	s.sameTime = s.sameTime || got.SameTime != 0
 	s.notInPolicy = !got.Recording && !got.Removed
 	return &got.Result, nil
@@ -80,7 +82,8 @@ func (r *run) readRollups(ctx context.Context, s *series, from, until, step int6
 		for n := len(part.buckets); n > 0 && part.buckets[n-1].Time >= part.until; n-- {
 			part.buckets = part.buckets[:n-1]
 		}
-		parts, from = append(parts, part), part.until
+		parts = append(parts, part)
+		from = part.until
 	}
 	return parts, nil
 }

@@ -48,7 +48,8 @@ func (r *run) explainRetention() (completeFrom time.Time) {
 // alertingNodes returns the names of the nodes that can have alerts about the selected contexts that
 // the user sees, and where each node has its event log.
 func (r *run) alertingNodes() (names map[model.NodeID]string, logs map[model.NodeID]model.Path) {
-	names, logs = map[model.NodeID]string{r.cfg.ID: r.cfg.Name}, map[model.NodeID]model.Path{}
+	names = map[model.NodeID]string{r.cfg.ID: r.cfg.Name}
+	logs = map[model.NodeID]model.Path{}
 	const unnamed = "an intermediate node" // the user may not be allowed to see its name
 
 	r.cfg.Tree.Walk(model.Root, nil, func(c *tree.Context) bool {

@@ -147,7 +147,8 @@ func (r *run) mayRead(c *tree.Context, name string) bool {
 		if i < 0 || c.Schema.Settings[i].Secret {
 			return false
 		}
-		entity.Sort, entity.Local = model.EntrySetting, c.Schema.Settings[i].Local
+		entity.Sort = model.EntrySetting
+		entity.Local = c.Schema.Settings[i].Local
 	}
 	return r.authorizer.Decide(access.Question{Principal: r.who, Entity: entity, Need: model.RightView}).Allowed
 }

@@ -152,7 +152,8 @@ func (s *Service) prune(ctx context.Context) error {
 	s.mu.Lock()
 	saved := maps.Clone(s.saved)
 	s.mu.Unlock()
-	byReport, never := map[string]reportRuns{}, s.cfg.Now().AddDate(1000, 0, 0)
+	byReport := map[string]reportRuns{}
+	never := s.cfg.Now().AddDate(1000, 0, 0)
 	for report, runs := range s.runIndex.runs {
 		byReport[report] = reportRuns{from: never, runs: runs}
 	}
@@ -177,7 +178,8 @@ func (s *Service) prune(ctx context.Context) error {
 			if err := s.deleteRun(ctx, report, r); err != nil {
 				return err
 			}
-			if s.runIndex.runs[report] = s.runIndex.runs[report][1:]; r.Made.After(byReport[report].from) {
+			s.runIndex.runs[report] = s.runIndex.runs[report][1:]
+			if r.Made.After(byReport[report].from) {
 				s.runIndex.dropped[report]++
 			}
 		}

@@ -78,7 +78,8 @@ func (s *Service) serveSchedules(ctx context.Context, jobs map[string]*job) time
 	s.mu.Lock()
 	saved := maps.Clone(s.saved)
 	s.mu.Unlock()
-	gone, next := maps.Clone(jobs), s.cfg.Now().Add(time.Minute)
+	gone := maps.Clone(jobs)
+	next := s.cfg.Now().Add(time.Minute)
 	if err := s.withRunIndex(ctx, func() error { return s.prune(ctx) }); err != nil && ctx.Err() == nil {
 		s.cfg.Log.Warn("old stored reports were not deleted", "error", err)
 	}
@@ -157,13 +158,15 @@ func (s *Service) serveSchedule(ctx context.Context, c *tree.Context, j *job) {
 	}
 
 	changed := j.change != c.Change
-	if j.change, j.next = c.Change, (time.Time{}); key == "" {
+	j.change, j.next = c.Change, (time.Time{})
+	if key == "" {
 		return
 	}
 	if j.Stored.IsZero() { // as an older release wrote it
 		j.Stored = j.Done
 	}
-	if _, _, j.next = backlog(schedule, now.In(zone), now); !j.retry.After(now) || changed || j.onlyDeferred {
+	_, _, j.next = backlog(schedule, now.In(zone), now)
+	if !j.retry.After(now) || changed || j.onlyDeferred {
 		j.retry = time.Time{}
 		s.deliver(ctx, c, j, now, func(done time.Time) ([]time.Time, int) {
 			due, skipped, _ := backlog(schedule, done.In(zone), now)
@@ -184,7 +187,9 @@ func (s *Service) storeDue(ctx context.Context, c *tree.Context, j *job, due []t
 			err = s.storeRun(ctx, c, at)
 		}
 		if errors.Is(err, errTooLarge) {
-			tooLarge, err, j.Dropped = err, nil, j.Dropped+1
+			tooLarge = err
+			err = nil
+			j.Dropped = j.Dropped + 1
 		} else if err != nil {
 			return tooLarge, err
 		}
@@ -211,7 +216,8 @@ func (s *Service) deliver(ctx context.Context, c *tree.Context, j *job, now time
 
 	var givenUp error
 	if mailed && len(j.Deferred) > 0 {
-		givenUp, detail = s.retryDeferred(ctx, c, j), "mailed to the deferred recipients"
+		givenUp = s.retryDeferred(ctx, c, j)
+		detail = "mailed to the deferred recipients"
 	}
 	if !mailed {
 		j.Done, j.Deferred = j.Stored, nil
@@ -224,8 +230,10 @@ func (s *Service) deliver(ctx context.Context, c *tree.Context, j *job, now time
 		if len(sent.Deferred) > 0 {
 			j.Deferred = append(j.Deferred, deferral{Run: due[0], Since: now, Recipients: sent.Deferred})
 		}
-		if err = cmp.Or(failed, err); failed == nil {
-			if j.Done, j.Sent, detail = due[0], s.cfg.Now(), sent.Answer; len(due) > 1 {
+		err = cmp.Or(failed, err)
+		if failed == nil {
+			j.Done, j.Sent, detail = due[0], s.cfg.Now(), sent.Answer
+			if len(due) > 1 {
 				j.retry = now
 			}
 		}
@@ -265,7 +273,9 @@ func backlog(expression string, done, now time.Time) (due []time.Time, skipped i
 		if err != nil || next.After(now) {
 			return due, skipped, next
 		}
-		if due, done = append(due, next), next; len(due) > maxBacklog {
+		due = append(due, next)
+		done = next
+		if len(due) > maxBacklog {
 			due, skipped = due[1:], skipped+1
 		}
 	}

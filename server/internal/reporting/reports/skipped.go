@@ -54,7 +54,9 @@ func (o *observer) handleSkip(p archive.Point, since int64) (bool, error) {
 		return false, nil
 	}
 
-	o.begun, o.starting, o.added = true, true, o.skip.until+1
+	o.begun = true
+	o.starting = true
+	o.added = o.skip.until + 1
 	o.Observe(time.UnixMilli(since), tally.Absent)
 	return true, nil
 }

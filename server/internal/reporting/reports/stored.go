@@ -119,7 +119,8 @@ func (s *Service) answerStored(ctx context.Context, c *tree.Context, function st
 			withheld = append(withheld, r.ID)
 		}
 		if known.ids[string(packed)] == nil {
-			if known.bytes += len(packed); known.bytes > maxSourcesBytes {
+			known.bytes += len(packed)
+			if known.bytes > maxSourcesBytes {
 				other.Value = model.String(last)
 				break
 			}
@@ -152,7 +153,8 @@ func (s *Service) filter(who access.Principal, report model.Path, function strin
 	g := controller.ArgumentsOf(results)
 	above, found := strings.CutSuffix(report.String(), g[resultOrigin].Text())
 	root, err := model.ParsePath("/" + strings.TrimPrefix(above, "/"))
-	runs, sourceTable := g[resultRuns].Table(), g[resultSources].Table()
+	runs := g[resultRuns].Table()
+	sourceTable := g[resultSources].Table()
 	validOrigin := found && err == nil && g[resultOrigin].Text() != ""
 	validRuns := runs != nil && slices.Equal(runs.Columns, runColumns)
 	validSources := sourceTable != nil && len(sourceTable.Columns) == 2
@@ -171,7 +173,8 @@ func (s *Service) filter(who access.Principal, report model.Path, function strin
 	rows := slices.DeleteFunc(slices.Clone(runs.Rows), func(row []model.Value) bool { return !allowed[row[0].Text()] })
 	out := []model.Argument{{Name: resultRuns, Value: model.TableValue(&model.Table{Columns: runColumns, Rows: rows})}, {Name: "next", Value: g["next"]}}
 	if function == functionDownload {
-		if out[1] = (model.Argument{Name: "content", Value: g["content"]}); len(rows) != 1 {
+		out[1] = (model.Argument{Name: "content", Value: g["content"]})
+		if len(rows) != 1 {
 			return nil, errNoRun()
 		}
 	}
@@ -226,7 +229,9 @@ func (s *Service) serveStored(w http.ResponseWriter, r *http.Request, who access
 			return err
 		}
 		g := controller.ArgumentsOf(answer.Results)
-		if row, content = g[resultRuns].Table().Rows[0], append(content, g["content"].Bytes()...); part >= maxFileBytes/partBytes || len(content) > maxFileBytes {
+		row = g[resultRuns].Table().Rows[0]
+		content = append(content, g["content"].Bytes()...)
+		if part >= maxFileBytes/partBytes || len(content) > maxFileBytes {
 			return model.Errorf(model.KindCorrupt, "the stored report is larger than any can be")
 		}
 	}

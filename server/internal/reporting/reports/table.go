@@ -78,7 +78,8 @@ func (r *run) table(ctx context.Context) error {
 func (r *run) entries(ctx context.Context, subjects []subject) (entries []entry, fields []field, err error) {
 	var doubtful, undecided []string
 	var reason error
-	tagsOf, cells := tags.NewReader(r.cfg.Tree, r.authorizer, r.who), 0
+	tagsOf := tags.NewReader(r.cfg.Tree, r.authorizer, r.who)
+	cells := 0
 	for i := range subjects {
 		e := entry{subject: &subjects[i], tags: tagsOf.At(subjects[i].Path)}
 		r.addTagSources(tagsOf, e.Path, func(key string) bool {
@@ -89,15 +90,18 @@ func (r *run) entries(ctx context.Context, subjects []subject) (entries []entry,
 		}
 		for _, name := range e.names {
 			v := r.current(e.subject, name)
-			if e.readings = append(e.readings, v); !slices.Contains(fields, v.field) {
+			e.readings = append(e.readings, v)
+			if !slices.Contains(fields, v.field) {
 				fields = append(fields, v.field)
 			}
 		}
 		switch holds, certain, err := r.filter(&e); {
 		case err != nil:
-			undecided, reason = append(undecided, e.Path.String()), err
+			undecided = append(undecided, e.Path.String())
+			reason = err
 		case holds:
-			entries, cells = append(entries, e), cells+len(e.readings)
+			entries = append(entries, e)
+			cells = cells + len(e.readings)
 			fallthrough
 		default:
 			if !certain || holds && e.quality() != good {

@@ -208,7 +208,8 @@ var noticeLabels = map[string]status{
 }
 
 func (f *facts) noticeView(n *notice) noticeView {
-	from, until := n.from.In(f.now.Location()), n.until.In(f.now.Location())
+	from := n.from.In(f.now.Location())
+	until := n.until.In(f.now.Location())
 	when := from.Format(timeLayout)
 	switch {
 	case n.until.IsZero():

@@ -202,7 +202,8 @@ func (s *followStream) sendDefinitions(changes *follow.Changes) error {
 			c.Variables = append(c.Variables, &apiv1.FollowVariable{Name: v.Name, Type: modelv1.Type(v.Type), Unit: v.Unit})
 		}
 		d.Contexts = append(d.Contexts, c)
-		if variables += len(c.Variables); variables >= maxVariables {
+		variables += len(c.Variables)
+		if variables >= maxVariables {
 			if err := flush(); err != nil {
 				return err
 			}

@@ -157,7 +157,8 @@ func (r *routes) gate(ctx context.Context, requirement access.Requirement, heade
 
 // writeError responds with the HTTP status for an error's kind.
 func (r *routes) writeError(w http.ResponseWriter, q *http.Request, err error) {
-	status, err := http.StatusForbidden, rest.Interrupted(q.Context(), err)
+	status := http.StatusForbidden
+	err = rest.Interrupted(q.Context(), err)
 	switch model.KindOf(err) {
 	case model.KindUnauthenticated:
 		status = http.StatusUnauthorized

@@ -131,7 +131,9 @@ func (a *API) newest(ctx context.Context, f *search.Filter, log *eventlog.Log, u
 	const precision = model.Time(time.Millisecond)
 	roundedKey := model.EventKeyAt(upTo.Time() / precision * precision)
 	q := f.Query()
-	q.Before, q.Newest, q.Limit = upTo+1, true, count
+	q.Before = upTo + 1
+	q.Newest = true
+	q.Limit = count
 	if count == 0 {
 		q.After, q.Limit = roundedKey, 1
 	}

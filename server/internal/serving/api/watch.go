@@ -258,7 +258,8 @@ func send(to sink, readings []*apiv1.Reading, conflated bool, last rest.Phase) e
 		if err := to(&apiv1.WatchResponse{Readings: readings[:n], Conflated: conflated}, phase); err != nil {
 			return err
 		}
-		if readings, conflated = readings[n:], false; len(readings) == 0 {
+		readings, conflated = readings[n:], false
+		if len(readings) == 0 {
 			break
 		}
 	}
@@ -280,7 +281,8 @@ func (w *Watch) Samples(to sink) error {
 			continue
 		}
 		r := w.reading(index, u, conflated)
-		if r.Sample.Value = w.API.Router.ShownAt(w.Caller.Principal, w.addresses[index], r.Sample.Value); !sameReading(&r, &w.lastSent[index]) {
+		r.Sample.Value = w.API.Router.ShownAt(w.Caller.Principal, w.addresses[index], r.Sample.Value)
+		if !sameReading(&r, &w.lastSent[index]) {
 			w.lastSent[index] = r
 			out = append(out, toReading(r))
 		}
@@ -297,7 +299,9 @@ func (w *Watch) reading(index int, u *tree.Update, conflated bool) model.Reading
 		}
 	}
 	r := w.lastSent[index]
-	r.Sample, r.Received, r.Since = u.Sample, u.Received, 0
+	r.Sample = u.Sample
+	r.Received = u.Received
+	r.Since = 0
 	if o, stale := w.API.node.Tree.Staleness(r.Path); stale {
 		r.Since = o.Since
 		if r.Sample.Quality.Level == model.Good {

@@ -205,7 +205,8 @@ func (b *broker) listen(ctx context.Context, driver Driver) (listeners []*engine
 			engine.Close(listeners)
 			return nil, fmt.Errorf("%s: %w", p.setting, err)
 		}
-		listeners, addresses = append(listeners, l), append(addresses, p.scheme+"://"+l.Address())
+		listeners = append(listeners, l)
+		addresses = append(addresses, p.scheme+"://"+l.Address())
 	}
 	b.addresses = strings.Join(addresses, ", ")
 	return listeners, nil

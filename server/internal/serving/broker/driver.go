@@ -212,7 +212,8 @@ func portsOf(s devices.Settings) ([]port, error) {
 		if other := used[p.address]; other != "" && number != 0 {
 			return nil, devices.BadSetting(p.setting, "%s already has this port", other)
 		}
-		ports, used[p.address] = append(ports, p), p.setting
+		ports = append(ports, p)
+		used[p.address] = p.setting
 	}
 	if len(ports) == 0 {
 		return nil, devices.BadSetting("listen", "give at least one of listen, listen_tls, listen_ws and listen_wss, like listen=127.0.0.1:1883")
@@ -227,14 +228,16 @@ func (d Driver) tlsOf(s devices.Settings) (*tls.Config, error) {
 		if err != nil {
 			return nil, devices.BadSetting("certificate", "it and key must be the PEM text of a certificate and its private key, not file names; set key first, or both together")
 		}
-		config.GetCertificate, config.Certificates = nil, []tls.Certificate{pair}
+		config.GetCertificate = nil
+		config.Certificates = []tls.Certificate{pair}
 	}
 	authorities, err := capool.Parse(settingClientCA, s[settingClientCA].Text())
 	if err != nil {
 		return nil, err
 	}
 	if authorities != nil {
-		config.ClientCAs, config.ClientAuth = authorities, tls.VerifyClientCertIfGiven
+		config.ClientCAs = authorities
+		config.ClientAuth = tls.VerifyClientCertIfGiven
 	}
 	return config, nil
 }

@@ -64,9 +64,11 @@ func (f *feed) values(ctx context.Context, begun func()) error {
 		case <-v.watcher.Wake():
 			err = v.drain(ctx, v.watcher, v.watched)
 		case <-changed:
-			changed, throttleEnded = nil, time.After(time.Until(v.throttledUntil))
+			changed = nil
+			throttleEnded = time.After(time.Until(v.throttledUntil))
 		case <-throttleEnded:
-			changed, throttleEnded = f.broker.Commits.Pulse.Next(), nil
+			changed = f.broker.Commits.Pulse.Next()
+			throttleEnded = nil
 			err = v.refresh(ctx)
 		case <-ctx.Done():
 			err = ctx.Err()
@@ -84,12 +86,15 @@ func (v *valueFeed) refresh(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	changes, overlays := t.ChangeHead(), t.OverlayGeneration()
+	changes := t.ChangeHead()
+	overlays := t.OverlayGeneration()
 	if d == v.decidedBy && changes == v.changes && overlays == v.overlays {
 		return nil
 	}
 	recheck := v.watcher != nil && (overlays != v.overlays || d != v.decidedBy)
-	v.decidedBy, v.changes, v.overlays = d, changes, overlays
+	v.decidedBy = d
+	v.changes = changes
+	v.overlays = overlays
 	if err := v.reselect(ctx, d); err != nil || !recheck {
 		return err
 	}
@@ -111,7 +116,9 @@ func (v *valueFeed) reselect(ctx context.Context, d *access.Decider) error {
 	if err != nil || v.watcher != nil && slices.EqualFunc(slots, v.slots, sameVariable) {
 		return err
 	}
-	old, oldSlots, oldWatched := v.watcher, v.slots, v.watched
+	old := v.watcher
+	oldSlots := v.slots
+	oldWatched := v.watched
 	v.watcher = v.broker.Tree.Watch(slots)
 	v.slots = slots
 	v.watched = watched
@@ -161,7 +168,8 @@ func (v *valueFeed) selected(d *access.Decider) (slots []tree.Slot, watched map[
 			if w == nil || w.sent.Path != c.Path || w.sent.Name != declared.Name {
 				w = &variable{sent: model.Reading{Path: c.Path, Name: declared.Name, Unit: declared.Unit, Via: c.Route.Names()}, current: v.watcher == nil, kind: c.Schema.Kind}
 			}
-			slots, watched[slot] = append(slots, slot), w
+			slots = append(slots, slot)
+			watched[slot] = w
 		}
 		return len(slots) <= maxVariables
 	})
@@ -216,7 +224,9 @@ func (v *valueFeed) sendSample(ctx context.Context, w *variable, u *tree.Update)
 		return err
 	}
 	r := w.sent
-	r.Sample, r.Received, r.Since = u.Sample, u.Received, 0
+	r.Sample = u.Sample
+	r.Received = u.Received
+	r.Since = 0
 	if o, stale := v.broker.Tree.Staleness(r.Path); stale {
 		r.Since, r.Sample.Quality = o.Since, r.Sample.Quality.Worse(model.QualityStale)
 	}

@@ -92,7 +92,8 @@ func (c *Catalog) Find(ctx context.Context, request *apiv1.FindRequest) (*apiv1.
 	if request.GetMqtt() && wantsMQTT {
 		q.mqtt = q.devices.MQTTDevices(q.path)
 	}
-	paths, found := c.matches(who, q), map[model.Path][]*apiv1.DeviceMatch{}
+	paths := c.matches(who, q)
+	found := map[model.Path][]*apiv1.DeviceMatch{}
 	if len(q.terms) > 0 {
 		paths = slices.DeleteFunc(paths, func(p model.Path) bool {
 			matches, all := q.devices.Match(p, q.terms)
@@ -144,7 +145,8 @@ func (c *Catalog) fillStatus(who access.Principal, entries []*apiv1.Entry, q *qu
 // matches returns the visible contexts that meet all conditions except the status and the terms,
 // in no order.
 func (c *Catalog) matches(who access.Principal, q *query) []model.Path {
-	decider, ofKind := c.cfg.Router.Decider(), map[*model.Schema]bool{}
+	decider := c.cfg.Router.Decider()
+	ofKind := map[*model.Schema]bool{}
 	var paths []model.Path
 	c.cfg.Tree.Walk(q.path, func(at model.Path) bool { return decider.MayMatchBelow(who, at) }, func(at *tree.Context) bool {
 		wanted, known := ofKind[at.Schema]
@@ -172,7 +174,8 @@ func hasWords(c *tree.Context, words []string) bool {
 	if len(words) == 0 {
 		return true
 	}
-	path, label := strings.ToLower(c.Path.String()), strings.ToLower(c.Label)
+	path := strings.ToLower(c.Path.String())
+	label := strings.ToLower(c.Label)
 	return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(path, word) && !strings.Contains(label, word) })
 }
 

@@ -38,7 +38,8 @@ func (c *Catalog) Kinds(ctx context.Context, q *apiv1.KindsRequest) (*apiv1.Kind
 // ownersSchemas returns, by kind, the schemas of the visible contexts that have the same remote
 // owner as the path. Parts of devices are left out.
 func (c *Catalog) ownersSchemas(who access.Principal, path model.Path) map[string]*model.Schema {
-	schemas, decider := map[string]*model.Schema{}, c.cfg.Router.Decider()
+	schemas := map[string]*model.Schema{}
+	decider := c.cfg.Router.Decider()
 	point, mounted := c.cfg.Router.Forward.MountPoint(path)
 	if !mounted {
 		return schemas

@@ -86,7 +86,8 @@ func (s *SSO) Check(ctx context.Context, p *controller.Proposal) error {
 		return model.Errorf(model.KindDenied, "changing an identity provider takes administer on /**")
 	}
 	if p.Op == controller.OpRemove || p.At != nil && revokes(p) {
-		name, later := p.Path.Base(), context.WithoutCancel(ctx)
+		name := p.Path.Base()
+		later := context.WithoutCancel(ctx)
 		p.Done = func() {
 			if err := s.cfg.Auth.External.EndSessions(later, name); err != nil {
 				s.log.Error("sessions of a provider's users were not all ended", "provider", name, "error", err)

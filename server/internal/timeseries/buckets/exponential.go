@@ -71,7 +71,9 @@ func Fit(index int64, scale int32) int64 {
 // exponentialSteps returns the steps of an exponential histogram: the negative buckets, the zero
 // bucket, and the positive buckets.
 func exponentialSteps(h *histogram.FloatHistogram) (steps Steps) {
-	total, zero, threshold := 0.0, h.ZeroCount, h.ZeroThreshold
+	total := 0.0
+	zero := h.ZeroCount
+	threshold := h.ZeroThreshold
 	add := func(lower, upper, count float64) {
 		if len(steps) == 0 || steps[len(steps)-1].Bound < lower {
 			steps = append(steps, Step{lower, total})

@@ -78,7 +78,8 @@ func (h *History) History(ctx context.Context, wire *apiv1.HistoryRequest) (*api
 	if err != nil {
 		return nil, err
 	}
-	if q.Addresses = []model.Address{at}; q.Step != 0 && !archive.Numeric(v.Type) {
+	q.Addresses = []model.Address{at}
+	if q.Step != 0 && !archive.Numeric(v.Type) {
 		return nil, model.Errorf(model.KindInvalid, "values of type %s have no rollups: leave out the step", v.Type)
 	}
 

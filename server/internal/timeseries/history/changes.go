@@ -42,7 +42,8 @@ func (h *History) ownChanges(ctx context.Context, q transfer.ChangesQuery) (*tra
 	defer func(began time.Time) { time.AfterFunc(2*time.Since(began), func() { <-h.listing }) }(time.Now())
 
 	keys, position, all := h.archive.Changed(q.Position)
-	if out.Position, out.All = position, all || q.Epoch != out.Epoch; out.All {
+	out.Position, out.All = position, all || q.Epoch != out.Epoch
+	if out.All {
 		return out, nil
 	}
 	type entry struct {
@@ -85,7 +86,8 @@ func (h *History) contextOf(key archive.Key) (tree.Context, bool) {
 // ownRevisions adds the revisions after q.Revision to out. With 0, it only sets the newest number.
 func (h *History) ownRevisions(ctx context.Context, q transfer.ChangesQuery, out *transfer.Changes) error {
 	last, err := h.archive.LastRevision(ctx)
-	if out.Revision = max(1, last); err != nil || q.Revision == 0 {
+	out.Revision = max(1, last)
+	if err != nil || q.Revision == 0 {
 		return err
 	}
 	// Revision numbers follow the clock, and the cluster member that answered before may have been ahead.
@@ -93,7 +95,8 @@ func (h *History) ownRevisions(ctx context.Context, q transfer.ChangesQuery, out
 		q.Revision = min(q.Revision, out.Epoch)
 	}
 	list, err := h.archive.Revisions(ctx, q.Revision, transfer.MaxRevisions)
-	out.Revision, out.More = q.Revision, len(list) == transfer.MaxRevisions
+	out.Revision = q.Revision
+	out.More = len(list) == transfer.MaxRevisions
 	for _, r := range list {
 		out.Revision = r.Number
 		if c, exists := h.contextOf(r.Key); exists && !r.Key.IsCopy() {
@@ -164,7 +167,8 @@ func (h *History) encodeChanges(who access.Principal, root model.Path, found *tr
 		if !anyVisible {
 			continue
 		}
-		if size += len(below.String()) + len(visible.Variables) + 16; size > maxChangedBytes || len(wire.Contexts) == maxChanged {
+		size += len(below.String()) + len(visible.Variables) + 16
+		if size > maxChangedBytes || len(wire.Contexts) == maxChanged {
 			wire.All, wire.Contexts = true, nil
 			break
 		}

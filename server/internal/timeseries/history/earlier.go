@@ -43,7 +43,8 @@ func (r *resolver) addEarlier(ctx context.Context, q *Request, wanted []source, 
 		var indexes []int
 		for i := range all {
 			if round < len(all[i]) && out[i].Next != q.From[i] {
-				sources, indexes = append(sources, all[i][round]), append(indexes, i)
+				sources = append(sources, all[i][round])
+				indexes = append(indexes, i)
 				sub.Addresses = append(sub.Addresses, all[i][round].key.Address)
 				sub.From = append(sub.From, q.From[i])
 				sub.Step = out[i].Step
@@ -193,9 +194,11 @@ func trimOverlap(old, next *archive.Bucket) {
 	}
 
 	overlap = min(overlap, old.Held)
-	old.Held, old.Area = old.Held-overlap, old.Area-old.Last*float64(overlap)
+	old.Held = old.Held - overlap
+	old.Area = old.Area - old.Last*float64(overlap)
 	if old.ReadTime >= next.FirstTime && old.First <= next.First && next.First < old.Last {
-		old.Increase, old.Last = old.Increase-(old.Last-next.First), next.First
+		old.Increase = old.Increase - (old.Last - next.First)
+		old.Last = next.First
 	}
 	old.ReadTime = min(old.ReadTime, next.FirstTime-1)
 }

@@ -189,7 +189,8 @@ type source struct {
 // readSources reads own series from the archive, and concurrently asks the mounts for the others. The
 // archive and each mount get a share of the limit, so that each makes progress.
 func (h *History) readSources(ctx context.Context, who access.Principal, q *Request, wanted []source) []Series {
-	out, keys := make([]Series, len(wanted)), make([]archive.Key, len(wanted))
+	out := make([]Series, len(wanted))
+	keys := make([]archive.Key, len(wanted))
 	var stored []int
 	mounted := map[router.MountPoint][]int{}
 	for i, s := range wanted {
@@ -219,7 +220,8 @@ func (h *History) readSources(ctx context.Context, who access.Principal, q *Requ
 
 	for i, s := range wanted {
 		out[i].Metric = isSeries(s.key.Kind)
-		if out[i].Removed = s.removed; s.orphan {
+		out[i].Removed = s.removed
+		if s.orphan {
 			endOrphan(&out[i])
 		}
 	}
@@ -231,7 +233,8 @@ func (h *History) readOwn(ctx context.Context, q *Request, keys []archive.Key, p
 	if len(part) == 0 {
 		return
 	}
-	wanted, ranges := make([]archive.Key, len(part)), make([]archive.Range, len(part))
+	wanted := make([]archive.Key, len(part))
+	ranges := make([]archive.Range, len(part))
 	for n, i := range part {
 		wanted[n], ranges[n] = keys[i], archive.Range{From: q.From[i], Until: q.Until, Step: q.Step, Zone: q.Zone, Limit: limit, Cadence: q.cadence(), Steps: q.Steps}
 	}

@@ -81,24 +81,28 @@ func (f *Follower) apply(own []tree.Put) {
 	reconfigure := false
 	for _, put := range own {
 		put.Number = 0
-		if contexts[put.Path] = put; put.Path.Parent() == folder {
+		contexts[put.Path] = put
+		if put.Path.Parent() == folder {
 			configured[put.ID] = tree.Context{ID: put.ID, Path: put.Path, Schema: put.Schema, Settings: put.Settings}
 		}
 		if old, known := f.contexts[put.Path]; !known || old.ID != put.ID || old.Version != put.Version {
-			puts, reconfigure = append(puts, put), reconfigure || put.Path.Parent() == folder
+			puts = append(puts, put)
+			reconfigure = reconfigure || put.Path.Parent() == folder
 		}
 	}
 
 	for path, old := range f.contexts {
 		if contexts[path].ID != old.ID {
-			removals, reconfigure = append(removals, tree.Removal{Path: path}), reconfigure || path.Parent() == folder
+			removals = append(removals, tree.Removal{Path: path})
+			reconfigure = reconfigure || path.Parent() == folder
 		}
 	}
 	f.env.Tree.Apply(puts, removals)
 	if len(puts) > 0 && len(removals) > 0 {
 		f.archive.FollowMoves()
 	}
-	if f.contexts = contexts; reconfigure {
+	f.contexts = contexts
+	if reconfigure {
 		f.archive.Configure(followerSettings(configured))
 	}
 }

@@ -99,7 +99,8 @@ func New(cfg Config) *History {
 	h.former = formerContexts{
 		tagged: map[model.Path]*description{}, changed: make(chan struct{}, 1), known: map[string]formerContext{}, unsaved: map[string]bool{},
 	}
-	h.orphans.listing, h.sitesMoved = make(chan struct{}, 1), make(chan struct{}, 1)
+	h.orphans.listing = make(chan struct{}, 1)
+	h.sitesMoved = make(chan struct{}, 1)
 	h.pages.Spare = memlimit.Spare
 	h.handovers.set(map[model.ContextID]lineage{})
 	h.forecast.Store(&plan.Forecast{})

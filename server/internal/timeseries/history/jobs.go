@@ -187,7 +187,9 @@ func (h *History) runJob(ctx context.Context, c *tree.Context, resync bool) {
 // statusOf returns the values of jobVariables and senderVariables after a round. A variable that is
 // to stay unchanged gets no value.
 func statusOf(job *transfer.Job, done transfer.Progress, err error) []model.Value {
-	state, detail, lost := stateOK, "", model.Value{}
+	state := stateOK
+	detail := ""
+	lost := model.Value{}
 	if last := job.LastLoss.Load(); last != nil {
 		detail, lost = last.What, model.Instant(model.TimeOf(last.At))
 	}

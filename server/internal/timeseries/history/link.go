@@ -81,7 +81,8 @@ func (h *History) ask(ctx context.Context, who access.Principal, point router.Mo
 	}
 
 	for n, i := range part {
-		if out[i] = series[n]; err != nil {
+		out[i] = series[n]
+		if err != nil {
 			out[i] = Series{Type: series[n].Type, Failure: failureOf(err)}
 		}
 	}
@@ -103,7 +104,8 @@ func decodeAnswer(q *linkv1.HistoryRequest, answer *linkv1.HistoryResponse, seri
 	}
 
 	// Each series may exceed its share by the point before the range and one within it.
-	left, progress := int(q.GetLimit())+3*len(series), false
+	left := int(q.GetLimit()) + 3*len(series)
+	progress := false
 	for i, wire := range answer.GetSeries() {
 		s, from := &series[i], q.GetFrom()[i]
 		var err error
@@ -212,7 +214,8 @@ func (h *History) Serve(ctx context.Context, link string, wire *linkv1.HistoryRe
 func decodeRequest(wire *linkv1.HistoryRequest, root model.Path) (*Request, error) {
 	q := &Request{From: wire.GetFrom(), Until: wire.GetUntil(), Step: wire.GetStep(), Limit: int(wire.GetLimit())}
 	mode := cadence.Mode(wire.GetCadence())
-	q.Verbatim, q.Counted = mode == cadence.Verbatim, mode == cadence.Counted
+	q.Verbatim = mode == cadence.Verbatim
+	q.Counted = mode == cadence.Counted
 	q.Steps = steps.Grid{Step: wire.GetSteps().GetStep(), Phase: wire.GetSteps().GetPhase(), Length: wire.GetSteps().GetLength()}
 	for _, text := range wire.GetAddresses() {
 		at, err := addressFrom(root, text)

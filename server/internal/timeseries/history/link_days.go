@@ -31,7 +31,8 @@ func (q *Request) followsZone(step int64) bool {
 // rollups in UTC by days in that zone, which it builds from hourly rollups.
 func (h *History) askDays(ctx context.Context, who access.Principal, point router.MountPoint, q *Request, s *Series) {
 	days, now := archive.Periods{Step: s.Step, Zone: q.Zone}, h.cfg.Now().UnixMilli()
-	start, end := max(1, days.Start(q.From[0])), min(days.End(q.Until-1), now+1)
+	start := max(1, days.Start(q.From[0]))
+	end := min(days.End(q.Until-1), now+1)
 	if len(s.Buckets) > 0 { // there is no earlier data, so skip that part of the range
 		start = max(start, days.Start(s.Buckets[0].Time))
 	} else {

@@ -40,7 +40,8 @@ func (h *History) askRemoved(ctx context.Context, point router.MountPoint, below
 			if err != nil || !below.Contains(e.Key.Path) {
 				return nil, true, nil, errBadAnswer
 			}
-			if q.After = wire.GetAddress(); !slices.ContainsFunc(route, func(hop tree.Hop) bool { return hop.Node == h.cfg.ID }) {
+			q.After = wire.GetAddress()
+			if !slices.ContainsFunc(route, func(hop tree.Hop) bool { return hop.Node == h.cfg.ID }) {
 				found = appendRemoved(found, e, route)
 				takeDescription(&found[len(found)-1], point.Path, wire)
 			}
@@ -50,11 +51,13 @@ func (h *History) askRemoved(ctx context.Context, point router.MountPoint, below
 			if err != nil || !below.Contains(at.Path) {
 				return nil, true, nil, errBadAnswer
 			}
-			if partial = true; len(unlisted) < MaxAddresses && !slices.Contains(unlisted, at.Path) {
+			partial = true
+			if len(unlisted) < MaxAddresses && !slices.Contains(unlisted, at.Path) {
 				unlisted = append(unlisted, at.Path)
 			}
 		}
-		if partial = partial || answer.GetRemoved().GetPartial(); !answer.GetRemoved().GetMore() {
+		partial = partial || answer.GetRemoved().GetPartial()
+		if !answer.GetRemoved().GetMore() {
 			return found, partial, unlisted, nil
 		}
 	}
@@ -118,7 +121,8 @@ func (h *History) serveRemoved(ctx context.Context, who access.Principal, root m
 			wire.Context = r.Context.ID.String()
 		}
 		for _, hop := range r.Context.Route {
-			wire.RouteIds, wire.RouteNames = append(wire.RouteIds, hop.Node.String()), append(wire.RouteNames, hop.Name)
+			wire.RouteIds = append(wire.RouteIds, hop.Node.String())
+			wire.RouteNames = append(wire.RouteNames, hop.Name)
 		}
 		answer.Series = append(answer.Series, wire)
 	}

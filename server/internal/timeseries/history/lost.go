@@ -80,9 +80,11 @@ func (h *History) noteStart(empty bool, at int64) {
 			o.Losses = o.Losses[max(0, len(o.Losses)-maxEarlierLosses):]
 			h.cfg.Log.Warn("history.db is missing: the time before this start is a gap")
 		}
-		o.Losses, o.unsaved = append(slices.Clip(o.Losses), loss), true
+		o.Losses = append(slices.Clip(o.Losses), loss)
+		o.unsaved = true
 	case slices.ContainsFunc(o.Losses, h.archive.Found):
-		o.Losses, o.unsaved = slices.DeleteFunc(slices.Clone(o.Losses), h.archive.Found), true
+		o.Losses = slices.DeleteFunc(slices.Clone(o.Losses), h.archive.Found)
+		o.unsaved = true
 	}
 	h.archive.SetLosses(o.Losses)
 }
@@ -91,7 +93,8 @@ func (h *History) saveOrigin(ctx context.Context) (saved bool) {
 	if h.origin.unsaved {
 		value, _ := json.Marshal(h.origin) // it has only numbers
 		_, err := h.cfg.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: []store.Change{store.PutRecord{Space: spaceOrigin, Key: keyOrigin, Value: value}}})
-		if h.origin.unsaved = err != nil; err != nil {
+		h.origin.unsaved = err != nil
+		if err != nil {
 			h.cfg.Log.Debug("the beginning of history cannot be stored yet", "error", err)
 		}
 	}

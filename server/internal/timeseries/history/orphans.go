@@ -100,7 +100,8 @@ func (h *History) findOrphans(ctx context.Context, old *orphanList) (*orphanList
 		return nil, err
 	}
 
-	rules, mounts := *h.copies.Load(), h.cfg.Links().AllMounts()
+	rules := *h.copies.Load()
+	mounts := h.cfg.Links().AllMounts()
 	var unlinked []archive.Key
 	byMount := map[*links.Mount][]archive.Key{}
 	for _, key := range keys {
@@ -151,7 +152,8 @@ func (h *History) confirmOrphans(ctx context.Context, m *links.Mount, keys []arc
 	var entries []withdrawal.Entry
 	for _, key := range keys {
 		if !owners[key.Context.Node] {
-			candidates, entries = append(candidates, key), append(entries, h.storedEntry(key))
+			candidates = append(candidates, key)
+			entries = append(entries, h.storedEntry(key))
 		}
 	}
 

@@ -105,7 +105,8 @@ func (h *History) putOwner(ctx context.Context, node model.NodeID, record *owner
 
 // currentOwners describes the mounted nodes that a history-copy reaches.
 func (h *History) currentOwners() map[model.NodeID]*ownerRecord {
-	rules, found := *h.copies.Load(), map[model.NodeID]*ownerRecord{}
+	rules := *h.copies.Load()
+	found := map[model.NodeID]*ownerRecord{}
 	reached := func(path model.Path) bool {
 		return slices.ContainsFunc(rules, func(r copyRule) bool { return r.reaches(path) })
 	}
@@ -148,13 +149,15 @@ func (h *History) describeFromOwners(ctx context.Context, orphans []Removed) err
 		path  model.Path
 	}
 
-	byID, ancestors := map[model.ContextID]namedContext{}, map[place]formerAncestor{}
+	byID := map[model.ContextID]namedContext{}
+	ancestors := map[place]formerAncestor{}
 	for node, record := range owners {
 		for _, c := range slices.Backward(record.Contexts) {
 			if c.Withheld != 0 {
 				continue
 			}
-			if byID[c.ID] = c; c.Kind == controller.KindNode { // the tags of a node apply to its root
+			byID[c.ID] = c
+			if c.Kind == controller.KindNode { // the tags of a node apply to its root
 				c.Path = c.Path.Parent()
 			}
 			ancestors[place{node, c.Path}] = formerAncestor{c.Path.String(), c.Kind, c.Tags}

@@ -52,7 +52,8 @@ func (h *History) Read(ctx context.Context, who access.Principal, at model.Addre
 		case s.Failure == NotFound:
 			return nil, access.NotFound("history", at)
 		case s.Failure != "":
-			if past.Missing = Missing(h.Owner(&c), c.Path, s.Failure); !s.Copied {
+			past.Missing = Missing(h.Owner(&c), c.Path, s.Failure)
+			if !s.Copied {
 				past.Points = nil
 			}
 		}

@@ -87,7 +87,8 @@ type staleSince struct {
 
 // markStale marks a subtree to be listed again. removedLists.mu is held.
 func (l *removedList) markStale(path model.Path, since staleSince) {
-	if l.stale[path] = since; len(l.stale) > maxStalePaths {
+	l.stale[path] = since
+	if len(l.stale) > maxStalePaths {
 		l.stale = map[model.Path]staleSince{l.point.Path: since}
 	}
 }
@@ -369,7 +370,8 @@ func (h *History) Removed(ctx context.Context, who access.Principal, below model
 // RemovedWhere is Removed for the series that pass a test. The test is called concurrently.
 func (h *History) RemovedWhere(ctx context.Context, who access.Principal, below model.Path, wanted func(*Removed) bool) (found []Removed, partial bool, err error) {
 	lists := h.removedListsAt(below)
-	parts, partials := make([][]Removed, len(lists)+1), make([]bool, len(lists)+1)
+	parts := make([][]Removed, len(lists)+1)
+	partials := make([]bool, len(lists)+1)
 	choose := func(i int, all []Removed) {
 		var r Removed
 		reachesBack := false
@@ -380,7 +382,8 @@ func (h *History) RemovedWhere(ctx context.Context, who access.Principal, below 
 			if next.Context != r.Context {
 				reachesBack = h.predecessorsOf(next.Context.Path) != nil
 			}
-			if r = next; reachesBack {
+			r = next
+			if reachesBack {
 				r.From = 1 // only the predecessors' owners know when it begins
 			}
 			if wanted(&r) && h.seesRemoved(who, &r) && !h.isHandedOver(who, r.Context.ID, r.Variable) {

@@ -38,7 +38,8 @@ func (r *resolver) find(ctx context.Context, at model.Address) (c *tree.Context,
 			r.context = tree.Context{}
 		}
 	}
-	if c = &r.context; err == nil {
+	c = &r.context
+	if err == nil {
 		if i := c.Schema.VariableIndex(at.Name); i >= 0 {
 			return c, &c.Schema.Variables[i], false, r.cfg.Router.Decide(r.who, entity(c, at.Name), model.RightView, false).Err(r.op, at)
 		}

@@ -142,7 +142,9 @@ func splicePoints(own, copied []archive.Point, from, until int64, isUnknown func
 				continue // the copy has what the owner has lost
 			}
 		} else {
-			p, lastCopied, copied = copied[0], copied[0], copied[1:]
+			p = copied[0]
+			lastCopied = copied[0]
+			copied = copied[1:]
 			// A sample that was still on its way to the recorder at a failover can be older than the gap.
 			lost := !p.IsGap() && len(own) > 0 && lostByCluster(own[0])
 			if known && !lost {

@@ -90,7 +90,8 @@ func (h *History) publishStatus() {
 	}
 
 	for _, d := range slices.Concat(f.Age[:], f.Reach[:]) {
-		if values = append(values, model.Value{}); f.Known {
+		values = append(values, model.Value{})
+		if f.Known {
 			values[len(values)-1] = model.Duration(d.Truncate(time.Minute))
 		}
 	}
@@ -168,7 +169,8 @@ func (h *History) fileProblems() (found []doctor.Finding) {
 // it will cut short.
 func (h *History) shortfalls() []doctor.Finding {
 	const remedy = "free disk space, raise max_bytes of /history/storage, record less, or shorten the retention"
-	budget, f := doctor.Size(h.archive.Budget()), h.forecast.Load()
+	budget := doctor.Size(h.archive.Budget())
+	f := h.forecast.Load()
 	if b, _ := h.archive.Pressure(); !b.At.IsZero() && h.cfg.Now().Sub(b.At) < 24*time.Hour {
 		what := levelNames[plan.Samples]
 		if b.Rollups {
@@ -185,7 +187,8 @@ func (h *History) shortfalls() []doctor.Finding {
 
 // storageChecks returns what is wrong with storage, or else how far back it reaches.
 func (h *History) storageChecks() []doctor.Finding {
-	found, f := append(h.limits(), h.shortfalls()...), h.forecast.Load()
+	found := append(h.limits(), h.shortfalls()...)
+	f := h.forecast.Load()
 	if !f.Known {
 		return found
 	}

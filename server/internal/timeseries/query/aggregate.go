@@ -77,7 +77,8 @@ func groupsOf(found []variable, a *aggregation) *groups {
 func (s *source) aggregate(ctx context.Context, a *aggregation, found []variable) ([]*series, error) {
 	found, earlier := joinTwins(found, a.from, a.until)
 	g := groupsOf(found, a)
-	if s.series += len(g.metrics); s.series > MaxSeries {
+	s.series += len(g.metrics)
+	if s.series > MaxSeries {
 		return nil, errTooManySeries(MaxSeries)
 	}
 
@@ -178,7 +179,8 @@ func (s *source) collect(a *aggregation, g *groups, found []variable, members []
 
 // series returns the result. Where a group has no value, a stale marker ends the previous value.
 func (g *groups) series(operation string, q *queryRequest) (all []*series) {
-	start, step := q.start.UnixMilli(), q.step.Milliseconds()
+	start := q.start.UnixMilli()
+	step := q.step.Milliseconds()
 	for number := range g.totals {
 		t := &g.totals[number]
 		if t.counts == nil {

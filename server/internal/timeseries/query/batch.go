@@ -110,7 +110,8 @@ func (s *batchSource) Select(ctx context.Context, _ bool, hints *storage.SelectH
 	metrics := memberLabels()
 	for n, i := range s.part {
 		if one := &s.all[n]; !one.empty() && !s.batch.skips(one) {
-			one.metric, set.rest = metrics[i], append(set.rest, one)
+			one.metric = metrics[i]
+			set.rest = append(set.rest, one)
 		}
 	}
 

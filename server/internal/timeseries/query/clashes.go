@@ -90,7 +90,8 @@ func findClashes(selected [][]variable, byOwner bool) map[target]bool {
 	clashes := map[target]bool{}
 	for _, list := range selected {
 		// Labels need to be compared only for a target that two sources share, which is rare.
-		shared, seen := sharedScopes(list, byOwner), map[uint64]model.Path{}
+		shared := sharedScopes(list, byOwner)
+		seen := map[uint64]model.Path{}
 		for i := 0; i < len(list) && len(shared) > 0; i++ {
 			m := list[i].metric
 			if m == nil || !shared[scopeOf(&list[i], byOwner)] {

@@ -195,7 +195,8 @@ func (p *pending) warnOfGauges(all []*series) {
 
 // points returns the values of a single series, at the steps that have one.
 func (t *total) points(q *queryRequest) []promql.FPoint {
-	start, step := q.start.UnixMilli(), q.step.Milliseconds()
+	start := q.start.UnixMilli()
+	step := q.step.Milliseconds()
 	points := make([]promql.FPoint, 0, len(t.counts))
 	for i, count := range t.counts {
 		if count > 0 {

@@ -87,7 +87,8 @@ func (d *direct) appendLatest(results, samples []promql.FPoint) []promql.FPoint 
 
 func (d *direct) appendCalls(ctx context.Context, results, samples []promql.FPoint) ([]promql.FPoint, error) {
 	first, last, step, offset := d.times()
-	function, window := promql.FunctionCalls[d.call.Func.Name], make(promql.Matrix, 1)
+	function := promql.FunctionCalls[d.call.Func.Name]
+	window := make(promql.Matrix, 1)
 	helper := &promql.EvalNodeHelper{Out: make(promql.Vector, 0, 1), LookbackDelta: lookback}
 	from, until := 0, 0
 	for at := first; at <= last; at += step {
@@ -101,7 +102,8 @@ func (d *direct) appendCalls(ctx context.Context, results, samples []promql.FPoi
 			continue
 		}
 
-		if d.unchecked += until - from; d.unchecked >= samplesPerCheck {
+		d.unchecked += until - from
+		if d.unchecked >= samplesPerCheck {
 			d.unchecked = 0
 			if err := ctx.Err(); err != nil {
 				return nil, err

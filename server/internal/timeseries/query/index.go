@@ -117,7 +117,8 @@ func (x *index) add(c *tree.Context) {
 		for i := range c.Schema.Variables {
 			if v := &c.Schema.Variables[i]; archive.Numeric(v.Type) {
 				name := queryName(c.Schema.Kind, v.Name)
-				if x.schemas[name] = append(x.schemas[name], c.Schema); paths == nil {
+				x.schemas[name] = append(x.schemas[name], c.Schema)
+				if paths == nil {
 					paths = map[model.Path]struct{}{}
 				}
 				metric, _ := metricOf(c.Schema, v.Name)

@@ -29,7 +29,8 @@ func (e *Engine) Selectors(text string) (Selectors, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, mentions := parser.ExtractSelectors(expression), namingOf(expression).mentions()
+	all := parser.ExtractSelectors(expression)
+	mentions := namingOf(expression).mentions()
 	for i := range all {
 		all[i] = slices.Concat(all[i], mentions)
 	}
@@ -81,7 +82,8 @@ func unfiltered(expression parser.Expr) parser.Expr {
 	case *parser.SubqueryExpr:
 		e.Expr = unfiltered(e.Expr)
 	case *parser.AggregateExpr:
-		if e.Expr = unfiltered(e.Expr); e.Op == parser.TOPK || e.Op == parser.BOTTOMK || e.Op == parser.LIMITK {
+		e.Expr = unfiltered(e.Expr)
+		if e.Op == parser.TOPK || e.Op == parser.BOTTOMK || e.Op == parser.LIMITK {
 			return &parser.ParenExpr{Expr: e.Expr}
 		}
 	case *parser.Call:
@@ -187,7 +189,8 @@ func (e *Engine) AllInputs(who access.Principal, s Selectors) ([]Input, error) {
 	all := make([]Input, len(found))
 	for i := range found {
 		r, _ := e.cfg.Tree.Read(found[i].address())
-		if all[i] = found[i].input(r.Sample.Quality); r.Sample.Value.IsNone() {
+		all[i] = found[i].input(r.Sample.Quality)
+		if r.Sample.Value.IsNone() {
 			all[i].Quality.Level = model.Bad
 		} else {
 			all[i].Time = r.Sample.Source

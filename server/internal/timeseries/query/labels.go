@@ -27,7 +27,8 @@ func (e *Engine) NodeLabels() history.Labeler {
 		metric, released := storedMetricOf(c.Schema, declared.Name)
 		if asMetrics && metric != "" {
 			v.metric = newMetric(c, metric, declared.Name, ownLabels(c))
-			if v.metric.shown = external; c.Schema.Kind == archive.KindReceived && v.metric.source.Base() != "default" {
+			v.metric.shown = external
+			if c.Schema.Kind == archive.KindReceived && v.metric.source.Base() != "default" {
 				v.metric.shown = withSource
 			}
 			return v.labels()

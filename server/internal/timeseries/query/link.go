@@ -39,7 +39,8 @@ func (r *reader) askOwner(ctx context.Context, b *batch, result *batchResult) bo
 
 // decodeResult fills in result from an answer, and reports whether the answer fits its request.
 func decodeResult(b *batch, answer *linkv1.AggregateResponse, result *batchResult) bool {
-	steps, size := b.request.steps(), uint32(len(b.addresses))
+	steps := b.request.steps()
+	size := uint32(len(b.addresses))
 	for _, g := range answer.GetGroups() {
 		counts, values := g.GetCounts(), g.GetValues()
 		if b.operation == "count" && len(values) == 0 && len(counts) == steps {

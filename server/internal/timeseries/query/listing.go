@@ -52,7 +52,8 @@ type listing struct {
 
 // list runs a listing within the limits of running queries and of memory.
 func (e *Engine) list(ctx context.Context, r *http.Request, out *envelope, work func(context.Context, *listing) error) error {
-	startText, endText := r.Form.Get("start"), r.Form.Get("end")
+	startText := r.Form.Get("start")
+	endText := r.Form.Get("end")
 	selectors, err := e.parseSelectors(r.Form["match[]"])
 	if err != nil {
 		return err
@@ -134,7 +135,8 @@ func errListingTimeout() error {
 // applyLimit applies the parameter limit, and adds a warning if it truncates the list.
 func applyLimit[T any](r *http.Request, out *envelope, list []T) []T {
 	if limit, err := strconv.Atoi(r.Form.Get("limit")); err == nil && limit > 0 && limit < len(list) {
-		list, out.Warnings = list[:limit], append(out.Warnings, "results truncated due to limit")
+		list = list[:limit]
+		out.Warnings = append(out.Warnings, "results truncated due to limit")
 	}
 	return append([]T{}, list...)
 }

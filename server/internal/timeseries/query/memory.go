@@ -42,7 +42,8 @@ func (s *source) admitSeries(ctx context.Context, series int) error {
 		return nil
 	}
 
-	memory, bytes := &s.engine.memory, min(s.points, int64(s.engine.cfg.MaxSamples))*pointBytes
+	memory := &s.engine.memory
+	bytes := min(s.points, int64(s.engine.cfg.MaxSamples)) * pointBytes
 	if s.reserved > 0 {
 		memory.Grow(bytes - s.reserved)
 	} else if err := memory.Reserve(ctx, bytes); err != nil {

@@ -68,8 +68,10 @@ func describe(name string, v variable, all map[string]variable) (family string, 
 	} else if v.kind == archive.KindReceived {
 		family, typ = pushedType(name, all)
 	} else if m := v.metric; m != nil {
-		if typ = history.SeriesDefault(m.schema, devices.SettingSeriesType); v.kind == devices.KindScraped {
-			family, help = history.MetricName(m.schema), m.schema.Description
+		typ = history.SeriesDefault(m.schema, devices.SettingSeriesType)
+		if v.kind == devices.KindScraped {
+			family = history.MetricName(m.schema)
+			help = m.schema.Description
 		}
 	}
 	return family, map[string]string{"type": cmp.Or(typ, "unknown"), "help": help, "unit": v.Unit}

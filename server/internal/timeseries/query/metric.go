@@ -147,7 +147,8 @@ func newMetric(c *tree.Context, name, variable string, own map[string]string) *m
 // label returns the value of a label. decided is false if it is one of Banyan's labels, which the
 // variable supplies.
 func (m *metric) label(name string) (value string, decided bool) {
-	if value = m.own[name]; name == labelName {
+	value = m.own[name]
+	if name == labelName {
 		return m.name, true
 	} else if name == m.step {
 		return m.bound, true

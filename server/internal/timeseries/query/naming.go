@@ -48,7 +48,8 @@ func namingOf(expression parser.Expr) *naming {
 				n.required[m.Name] = n.required[m.Name] || !m.Matches("")
 			}
 		case *parser.AggregateExpr:
-			grouping, n.combines = append(grouping, e.Grouping...), n.combines || e.Without
+			grouping = append(grouping, e.Grouping...)
+			n.combines = n.combines || e.Without
 			n.owned[lineage.Literal(e.Param)] = true // count_values writes it
 			if e.Without {
 				n.groupsWithout = true
@@ -56,7 +57,8 @@ func namingOf(expression parser.Expr) *naming {
 			}
 		case *parser.BinaryExpr:
 			if m := e.VectorMatching; m != nil && e.LHS.Type() == e.RHS.Type() {
-				grouping, n.combines = slices.Concat(grouping, m.MatchingLabels, m.Include), true
+				grouping = slices.Concat(grouping, m.MatchingLabels, m.Include)
+				n.combines = true
 				n.noteMatching(e)
 			}
 		case *parser.Call:

@@ -43,7 +43,8 @@ func (p *pending) alignBuckets(families []*family, classic []*series) ([]*series
 			continue
 		}
 
-		if p.source.series += len(bounds); p.source.series > MaxSeries {
+		p.source.series += len(bounds)
+		if p.source.series > MaxSeries {
 			return nil, errTooManySeries(MaxSeries)
 		}
 		if err := p.source.reserve(len(bounds) * len(f.samples)); err != nil {

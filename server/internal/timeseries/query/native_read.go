@@ -52,9 +52,11 @@ type part struct {
 func (e *Engine) partOf(v *variable) (familyKey, part) {
 	name, own := v.Name, map[string]string(nil)
 	if c, exists := e.cfg.Tree.Lookup(v.path); exists {
-		name, own = history.MetricName(c.Schema), history.SeriesLabels(&c)
+		name = history.MetricName(c.Schema)
+		own = history.SeriesLabels(&c)
 	} else if v.metric != nil {
-		name, own = history.MetricName(v.metric.schema), maps.Clone(v.metric.own)
+		name = history.MetricName(v.metric.schema)
+		own = maps.Clone(v.metric.own)
 	}
 
 	name = buckets.QueryName(name)
@@ -128,7 +130,8 @@ func (s *source) familiesOf(anchors []variable, read []series) (families []*fami
 		f.gaps = append(f.gaps, read[i].gaps...)
 		f.failure = cmp.Or(f.failure, read[i].failure)
 		if f.addTimes(read[i].floats, p.form) {
-			if wanted[key] = f; v.isHistogram() {
+			wanted[key] = f
+			if v.isHistogram() {
 				wanted[sum] = f
 			}
 		}
@@ -259,7 +262,8 @@ func (f *family) restore(read []series, w window) (size int) {
 
 // histogramAt builds the histogram from the samples at exactly one time, and drops earlier ones from read.
 func (f *family) histogramAt(at int64, read []series) *histogram.FloatHistogram {
-	steps, sum := make(buckets.Steps, 0, len(read)), math.NaN()
+	steps := make(buckets.Steps, 0, len(read))
+	sum := math.NaN()
 	form := f.forms[at]
 	for i, p := range f.parts {
 		s := &read[i]

@@ -82,7 +82,8 @@ func (s *source) plan(ctx context.Context, prepared promql.Query) (written parse
 		return nil, err
 	}
 
-	s.cost, s.aggregations = costOf(written, q), map[*labels.Matcher]*aggregation{}
+	s.cost = costOf(written, q)
+	s.aggregations = map[*labels.Matcher]*aggregation{}
 	s.naming = namingOf(written)
 	s.mentions = s.naming.mentions()
 	s.alerts.since, _ = promql.FindMinMaxTime(&parser.EvalStmt{Expr: statement.Expr, Start: q.start, End: q.end, Interval: q.step, LookbackDelta: time.Millisecond})
@@ -153,7 +154,8 @@ func aggregationOf(e *parser.AggregateExpr, q *queryRequest) *aggregation {
 	selector.Name, selector.LabelMatchers = "x", placeholder()
 	a.expression = e.Expr.String()
 	inner, err := promql.PreprocessExpr(e.Expr, q.start, q.end, q.step)
-	if a.from, a.until = 1, lastTime; err == nil {
+	a.from, a.until = 1, lastTime
+	if err == nil {
 		a.from, a.until = promql.FindMinMaxTime(&parser.EvalStmt{Expr: inner, Start: q.start, End: q.end, Interval: q.step, LookbackDelta: time.Millisecond})
 		a.until++
 	}

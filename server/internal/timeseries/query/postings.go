@@ -42,7 +42,8 @@ func (x *index) narrow(t *tree.Tree, schema *model.Schema, s *selector) (found [
 			continue
 		}
 		if p := x.postingsOf(t, schema, m.Name); !narrowed || len(p.byValue[m.Value])+len(p.others) < len(found) {
-			found, narrowed = slices.Concat(p.byValue[m.Value], p.others), true
+			found = slices.Concat(p.byValue[m.Value], p.others)
+			narrowed = true
 		}
 	}
 	return found, narrowed
@@ -53,7 +54,8 @@ func (x *index) postingsOf(t *tree.Tree, schema *model.Schema, name string) *pos
 		return p
 	}
 	if x.postings == nil || x.postingCount > postedPerContext*(x.size+x.changes) {
-		x.postings, x.postingCount = map[*model.Schema]map[string]*postings{}, 0
+		x.postings = map[*model.Schema]map[string]*postings{}
+		x.postingCount = 0
 	}
 	if x.postings[schema] == nil {
 		x.postings[schema] = map[string]*postings{}

@@ -65,7 +65,8 @@ var idlePoints = sync.Pool{New: func() any { return new([]archive.Point) }}
 // readFrom implements read. If silent is set, the owner has already timed out, and only copies are read.
 // Waiting for it again would leave no time for the answers of the others.
 func (r *reader) readFrom(ctx context.Context, addresses []model.Address, w window, silent bool) ([]series, error) {
-	all, queue := make([]series, len(addresses)), make([]int, len(addresses))
+	all := make([]series, len(addresses))
+	queue := make([]int, len(addresses))
 	for i := range all {
 		queue[i], all[i].next = i, w.from
 	}
@@ -76,7 +77,8 @@ func (r *reader) readFrom(ctx context.Context, addresses []model.Address, w wind
 		part := queue[:min(len(queue), size)]
 		q := &history.Request{Until: w.until, Limit: history.MaxSamples, Recent: r.recent, Silent: silent, Counted: w.sums(), Steps: w.steps}
 		q.Scratch, *scratch = scratch, (*scratch)[:0]
-		q.Addresses, q.From = make([]model.Address, len(part)), make([]int64, len(part))
+		q.Addresses = make([]model.Address, len(part))
+		q.From = make([]int64, len(part))
 		for n, i := range part {
 			q.Addresses[n], q.From[n] = addresses[i], all[i].next
 		}
@@ -88,7 +90,8 @@ func (r *reader) readFrom(ctx context.Context, addresses []model.Address, w wind
 		unread := 0
 		for n, i := range part {
 			page := &pages[n]
-			if silent = silent || page.Failure == history.TimedOut; page.Next == all[i].next {
+			silent = silent || page.Failure == history.TimedOut
+			if page.Next == all[i].next {
 				unread++
 			}
 			if err := r.hold(&all[i], all[i].add(page, w)); err != nil {
@@ -123,7 +126,8 @@ func (r *reader) fetch(ctx context.Context, q *history.Request) ([]history.Serie
 // stale marker, which ends the series. The exception is a recorded result of incomplete input.
 func (s *series) add(page *history.Series, w window) int {
 	if page.Failure != "" && !page.Copied {
-		if *s = (series{held: s.held, failure: page.Failure}); page.Failure == history.NotFound {
+		*s = (series{held: s.held, failure: page.Failure})
+		if page.Failure == history.NotFound {
 			s.failure = ""
 		}
 		return 0
@@ -157,7 +161,8 @@ func (s *series) add(page *history.Series, w window) int {
 
 // addPoints converts the points of a page to samples, and tracks the gaps among them.
 func (s *series) addPoints(page *history.Series, w window) {
-	floats, counts := slices.Grow(s.floats, len(page.Points)), w.counts()
+	floats := slices.Grow(s.floats, len(page.Points))
+	counts := w.counts()
 	for i := range page.Points {
 		p := &page.Points[i]
 		if n := len(floats); n > 0 && p.Time <= floats[n-1].T {
@@ -192,7 +197,8 @@ func (s *series) noteFailure(p *archive.Point, w window) {
 	if s.inBad && p.Code == devices.QualityAbsent.Code()|tree.NoValue && p.Time == s.badSince+1 {
 		s.bad = s.earlier
 	} else if s.inBad {
-		if s.bad.until = p.Time; p.Time <= w.from || s.unread {
+		s.bad.until = p.Time
+		if p.Time <= w.from || s.unread {
 			s.bad = gap{}
 		}
 	}
@@ -209,7 +215,8 @@ func (s *series) noteFailure(p *archive.Point, w window) {
 }
 
 func (s *series) beginGap(p *archive.Point, w window) {
-	if s.inGap = true; len(s.gaps) < maxSeriesGaps {
+	s.inGap = true
+	if len(s.gaps) < maxSeriesGaps {
 		_, reason := p.Quality()
 		s.gaps = append(s.gaps, gap{reason, p.Time, 0})
 	}
@@ -218,7 +225,8 @@ func (s *series) beginGap(p *archive.Point, w window) {
 
 func (s *series) endGap(at int64, w window) {
 	last := len(s.gaps) - 1
-	if s.inGap, s.gaps[last].until = false, at; at <= w.from {
+	s.inGap, s.gaps[last].until = false, at
+	if at <= w.from {
 		s.gaps = s.gaps[:last]
 	}
 }

@@ -70,7 +70,8 @@ func (r *reader) addRollups(ctx context.Context, at model.Address, w window, s *
 			return err
 		}
 		page := &pages[0]
-		if *silent = *silent || page.Failure == history.TimedOut; page.Failure != "" && !page.Copied {
+		*silent = *silent || page.Failure == history.TimedOut
+		if page.Failure != "" && !page.Copied {
 			s.add(page, w)
 			return nil
 		} else if page.Failure != "" {
@@ -187,7 +188,8 @@ func runsOf(buckets []archive.Bucket, w window) (runs []run) {
 			}
 			r.first = r.last - b.Increase
 		}
-		runs, later = append(runs, r), b
+		runs = append(runs, r)
+		later = b
 	}
 	slices.Reverse(runs)
 	return runs

@@ -192,7 +192,8 @@ func (e *Engine) eachLive(who access.Principal, s *selector, visit func(*variabl
 	for _, c := range slices.CompactFunc(contexts, func(a, b [2]int32) bool { return found[a[0]].path == found[b[0]].path }) {
 		for i := c[0]; i < c[1]; i++ {
 			if v := &found[i]; s.keeps(v) && sees(v) {
-				if foundAny = true; !visit(v) {
+				foundAny = true
+				if !visit(v) {
 					return true
 				}
 			}
@@ -266,7 +267,8 @@ func (e *Engine) find(who access.Principal, limit int, selectors ...[]*labels.Ma
 // they had then, and others that their paths inherit now. doubtful is set for a variable that fails to
 // match only because it lacks a tag, since the record of its tags may be missing.
 func (e *Engine) eachRemoved(ctx context.Context, who access.Principal, s *selector, from, until int64, visit func(v *variable, doubtful bool)) error {
-	below, mayOwn := model.Root, s.mode != asVariables && s.mentionsBuiltIn
+	below := model.Root
+	mayOwn := s.mode != asVariables && s.mentionsBuiltIn
 	if text, one := exactValue(s.path); one {
 		below, _ = model.ParsePath(text)
 		if _, exists := e.cfg.Tree.Lookup(below); mayOwn && (s.mayOwn || !exists) { // it may be a label of the series
@@ -296,7 +298,8 @@ func (e *Engine) eachRemoved(ctx context.Context, who access.Principal, s *selec
 		if i+1 == len(removed) || removed[i+1].Context != r.Context {
 			at := e.originOf(r.Context)
 			at.tags = reader.OfRemoved(r.Context, r.Above)
-			found, picks = s.add(found, c, at, picks, func(v *variable) { visit(v, true) }), picks[:0]
+			found = s.add(found, c, at, picks, func(v *variable) { visit(v, true) })
+			picks = picks[:0]
 		}
 	}
 

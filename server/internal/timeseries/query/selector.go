@@ -225,7 +225,8 @@ func (s *selector) add(to []variable, c *tree.Context, from origin, picks []pick
 			continue
 		}
 		v := variable{p.Variable, new(from)}
-		if v.metric = newMetric(c, p.metric, p.Name, own); s.mayOwn || v.matches(s.tags) {
+		v.metric = newMetric(c, p.metric, p.Name, own)
+		if s.mayOwn || v.matches(s.tags) {
 			to = append(to, v)
 		}
 	}

@@ -146,7 +146,8 @@ func (s *shortfall) add(v variable, gaps []gap) {
 		if i < 0 {
 			i = len(list) - 1
 		}
-		list[i].from, list[i].until = min(list[i].from, g.from), max(list[i].until, g.until)
+		list[i].from = min(list[i].from, g.from)
+		list[i].until = max(list[i].until, g.until)
 		listed := &s.listed
 		if g.reason == ReasonBad {
 			listed = &s.bad

@@ -107,7 +107,8 @@ func (s *source) Select(ctx context.Context, _ bool, hints *storage.SelectHints,
 
 	s.noteOwners(p.found)
 	if s.err == nil && slices.ContainsFunc(p.found, func(v variable) bool { return v.metric != nil }) {
-		s.pending, s.waiting = append(s.pending, p), s.waiting+len(p.found)
+		s.pending = append(s.pending, p)
+		s.waiting = s.waiting + len(p.found)
 		s.finish = func() { s.readPending(ctx) }
 	} else if s.err == nil {
 		s.err = p.read(ctx)
@@ -304,7 +305,8 @@ func (s *source) label(all []*series, found []variable, w window, at posrange.Po
 		s.shortfall.noteMember(found[i], member{gaps: gaps, failure: one.failure, sameTime: one.sameTime, empty: one.empty()})
 		if !one.empty() {
 			one.metric = found[i].labels()
-			if kept = append(kept, one); found[i].Unit != "" {
+			kept = append(kept, one)
+			if found[i].Unit != "" {
 				s.units[at] = append(s.units[at], measure{metric: one.metric, unit: found[i].Unit})
 			}
 		}
@@ -321,7 +323,8 @@ func byOwner(found []variable) (parts [][]int) {
 		if i == 0 || found[i].origin != found[i-1].origin {
 			var known bool
 			if n, known = numbers[found[i].owner.Node]; !known {
-				n, parts = len(parts), append(parts, nil)
+				n = len(parts)
+				parts = append(parts, nil)
 				numbers[found[i].owner.Node] = n
 			}
 		}

@@ -57,7 +57,8 @@ func (e *Engine) targets(ctx context.Context, r *http.Request, out *envelope) er
 
 		dropped := map[string]int64{}
 		for _, v := range l.variablesOf(kindTargetList, "dropped") {
-			pool, count := l.poolOf(v.path), l.visible(v.path, v.Name)
+			pool := l.poolOf(v.path)
+			count := l.visible(v.path, v.Name)
 			if wanted(pool) && count.Quality == model.QualityGood {
 				dropped[pool] += count.Value.Int64()
 			}
@@ -86,7 +87,8 @@ func (l *listing) variablesOf(kind, name string) []variable {
 }
 
 func (l *listing) activeTarget(v *variable) activeTarget {
-	device, up := v.path.Parent(), l.visible(v.path, v.Name)
+	device := v.path.Parent()
+	up := l.visible(v.path, v.Name)
 	address := l.visible(device, "url").Value.Text()
 	t := activeTarget{
 		ScrapePool: cmp.Or(l.poolOf(device.Parent()), v.label(labelJob)), ScrapeURL: address, GlobalURL: address, Source: device.String(),

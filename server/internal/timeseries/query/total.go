@@ -20,7 +20,8 @@ func (t *total) grow(steps int) {
 // add includes v, the aggregate of count series. As in Prometheus, min and max prefer a number to NaN.
 func (t *total) add(operation string, step int, count uint32, v float64) {
 	old := t.values[step]
-	switch t.counts[step] += count; {
+	t.counts[step] += count
+	switch {
 	case count == 0 || operation == "count":
 	case t.counts[step] == count:
 		t.values[step] = v
@@ -32,7 +33,8 @@ func (t *total) add(operation string, step int, count uint32, v float64) {
 		}
 	default:
 		sum := old + v
-		if t.values[step] = sum; math.IsInf(sum, 0) {
+		t.values[step] = sum
+		if math.IsInf(sum, 0) {
 			t.errors[step] = 0
 		} else if math.Abs(old) >= math.Abs(v) {
 			t.errors[step] += (old - sum) + v

@@ -129,7 +129,8 @@ func regrouped(list []measure, names []string, without bool) []measure {
 
 func (c *unitCheck) ofOperation(e *parser.BinaryExpr) []measure {
 	left, right := c.measuresOf(e.LHS), c.measuresOf(e.RHS)
-	name, compares := "the operator "+e.Op.String(), e.Op.IsComparisonOperator()
+	name := "the operator " + e.Op.String()
+	compares := e.Op.IsComparisonOperator()
 	additive := compares || e.Op == parser.ADD || e.Op == parser.SUB
 	number := e.RHS
 	if e.LHS.Type() == parser.ValueTypeScalar && e.RHS.Type() != parser.ValueTypeScalar {

@@ -161,7 +161,8 @@ func (t totals) plus(p *wire.Point) (sum totals, continued bool) {
 	sum.sum += t.sum
 
 	if p.Form != "" {
-		stored, sent := t.steps.Restore(p.Form), p.Steps.Restore(p.Form)
+		stored := t.steps.Restore(p.Form)
+		sent := p.Steps.Restore(p.Form)
 		if stored == nil || sent == nil {
 			return sum, false
 		}

@@ -226,7 +226,8 @@ func (e *expansion) end(st *stream, p *wire.Point, at int64, quality model.Quali
 	st.written = at
 	st.ended = true
 
-	beside, shared := p.Total.Key.WithSuffix("_count", buckets.StoredBeside).Name(), false
+	beside := p.Total.Key.WithSuffix("_count", buckets.StoredBeside).Name()
+	shared := false
 	for key := range st.open {
 		shared = shared || key.Name() == beside
 	}

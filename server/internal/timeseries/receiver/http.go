@@ -72,7 +72,8 @@ func (r *Receivers) target(ctx context.Context, text string) (tree.Context, erro
 	if err != nil {
 		return tree.Context{}, err
 	}
-	who, at := auth.CallerOf(ctx).Principal, model.Address{Path: path}
+	who := auth.CallerOf(ctx).Principal
+	at := model.Address{Path: path}
 	c, err := r.cfg.Router.Look(who, op, at)
 	if err != nil {
 		return c, fmt.Errorf("%w; name a %s in the parameter path or the header Banyan-Path", err, kindReceiver)

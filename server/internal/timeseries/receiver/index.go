@@ -149,7 +149,8 @@ func (x *index) creations(below model.Path, keys []wire.Key, units map[wire.Key]
 			x.setActive(old, false)
 			delete(x.series, key.AsVariable())
 			target := store.ByID(old.key.Context)
-			paths, changes = append(paths, old.key.Path), append(changes, store.Rebind{Target: target, Schema: schemas[shape].Hash}, store.Set{Target: target, Settings: settings})
+			paths = append(paths, old.key.Path)
+			changes = append(changes, store.Rebind{Target: target, Schema: schemas[shape].Hash}, store.Set{Target: target, Settings: settings})
 			continue
 		}
 		path, label, err := x.choosePath(below, key, taken)
@@ -157,7 +158,8 @@ func (x *index) creations(below model.Path, keys []wire.Key, units map[wire.Key]
 			return nil, nil, err
 		}
 		taken[path] = true
-		paths, changes = append(paths, path), append(changes, store.Create{ID: x.cfg.Commits.NewID(), Path: path, Label: label, Schema: schemas[shape].Hash, Settings: settings})
+		paths = append(paths, path)
+		changes = append(changes, store.Create{ID: x.cfg.Commits.NewID(), Path: path, Label: label, Schema: schemas[shape].Hash, Settings: settings})
 	}
 	return changes, paths, nil
 }
@@ -203,7 +205,8 @@ func segmentAndTitle(key wire.Key, labels map[string]string) (segment, title str
 		pairs = append(pairs, name+"="+labels[name])
 		values = append(values, strings.FieldsFunc(labels[name], func(r rune) bool { return model.CheckSegment("x"+string(r)) != nil })...)
 	}
-	text, sum := strings.Join(values, "-"), sha256.Sum256([]byte(key))
+	text := strings.Join(values, "-")
+	sum := sha256.Sum256([]byte(key))
 	return strings.TrimLeft(fmt.Sprintf("%.60s-%x", text, sum[:8]), "-."), printable(strings.Join(pairs, ", "), store.MaxLabelBytes)
 }
 

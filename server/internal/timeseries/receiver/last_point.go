@@ -61,7 +61,8 @@ func (x *index) prepare(ctx context.Context, receiver *tree.Context) error {
 // restoreLastPoints reads the last points of some series from history. If that fails they remain
 // unknown, because a read error must not stop the receiver.
 func (x *index) restoreLastPoints(ctx context.Context, receiver *tree.Context, keys []wire.Key) {
-	stored, ranges := make([]archive.Key, len(keys)), make([]archive.Range, len(keys))
+	stored := make([]archive.Key, len(keys))
+	ranges := make([]archive.Range, len(keys))
 	for i, key := range keys {
 		s := x.series[key]
 		stored[i] = s.key

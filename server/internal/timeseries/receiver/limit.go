@@ -84,7 +84,8 @@ func (x *index) admit(receiver *tree.Context, batch *wire.Batch, unknown []int, 
 		if admitted && s.Quality != model.QualityGood { // a marker does not describe its series
 			continue
 		}
-		if units[s.Key] = s.Unit; current {
+		units[s.Key] = s.Unit
+		if current {
 			counted[s.Key] = true
 		}
 		x.noteAdmitted(s.Key)

@@ -181,7 +181,8 @@ func (x *index) endReplaced(batch *wire.Batch, now, hold int64) {
 			continue
 		}
 		if upgraded := processOf[s].recordRequest(s, now); naming.Metric() != nil {
-			if standard = append(standard, s); upgraded {
+			standard = append(standard, s)
+			if upgraded {
 				ended[processOf[s]] = s.First
 			}
 		}

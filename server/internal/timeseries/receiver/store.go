@@ -76,7 +76,8 @@ func (x *index) ingest(ctx context.Context, receiver *tree.Context, batch *wire.
 }
 
 func (x *index) count(samples int64, rejected int, reason string) {
-	if x.samples, x.rejected = x.samples+samples, x.rejected+int64(rejected); rejected > 0 {
+	x.samples, x.rejected = x.samples+samples, x.rejected+int64(rejected)
+	if rejected > 0 {
 		x.detail = reason
 	}
 }
@@ -91,7 +92,8 @@ func (x *index) find(ctx context.Context, receiver *tree.Context, batch *wire.Ba
 			unknown = append(unknown, i)
 		}
 	}
-	if x.scratch.found = found; unknown == nil {
+	x.scratch.found = found
+	if unknown == nil {
 		return found, nil
 	}
 	err := x.create(ctx, receiver, x.admit(receiver, batch, unknown, now, hold))
@@ -144,13 +146,16 @@ func (x *index) appendBatch(ctx context.Context, receiver *tree.Context, batch *
 			batch.Reject(len(batch.Series[i].Samples), s.inconvertibleReason(&batch.Series[i]))
 			continue
 		}
-		tail, last, first := s.tail, s.last, len(points)
+		tail := s.tail
+		last := s.last
+		first := len(points)
 		if points = s.advance(points, &batch.Series[i], now, hold, batch, late); len(points) > first {
 			additions = append(additions, archive.Addition{Key: &s.key, Points: points[first:], Through: s.tail.Through})
 			changed = append(changed, change{s, i, tail, last})
 		}
 	}
-	if x.scratch = (scratch{found, points, additions, changed}); max(len(points), len(found)) > maxScratch {
+	x.scratch = (scratch{found, points, additions, changed})
+	if max(len(points), len(found)) > maxScratch {
 		x.scratch = scratch{}
 	}
 	if err = x.storeLeftOut(ctx, receiver, now); err == nil {
@@ -251,7 +256,8 @@ func (s *series) publish(points []archive.Point, now, hold int64, live *tree.Bat
 		s.seen = max(now, p.Time)
 		s.latest.Quality = model.QualityStale
 		if p.HasValue() {
-			s.latest.Value, s.latest.Source = p.Value(model.TypeFloat64), model.Time(p.Time*1e6)
+			s.latest.Value = p.Value(model.TypeFloat64)
+			s.latest.Source = model.Time(p.Time * 1e6)
 		}
 		if p.Time+hold > now {
 			s.latest.Quality = model.QualityFromCode(p.Code &^ tree.NoValue)

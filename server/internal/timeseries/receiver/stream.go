@@ -140,7 +140,8 @@ func (e *expansion) restoreStream(ctx context.Context, p *wire.Point) (*stream, 
 // restoreTotals reads the values that the series of a stream had at the last sample of its total.
 func (e *expansion) restoreTotals(ctx context.Context, st *stream, p *wire.Point, members []wire.Key) error {
 	last, err := e.lastValue(ctx, e.series[p.Total.Key], st.written)
-	if st.ended = last.Time < st.written; err != nil || last.Time == 0 {
+	st.ended = last.Time < st.written
+	if err != nil || last.Time == 0 {
 		return err
 	}
 

@@ -62,7 +62,9 @@ func (x *index) linkTwins(ctx context.Context, receiver *tree.Context, batch *wi
 func (x *index) appendLink(changes []store.Change, from, to *series, at int64) []store.Change {
 	standard, twin, current := to, from, ""
 	if to.standard == "" {
-		standard, twin, current = from, to, to.key.Path.Base()
+		standard = from
+		twin = to
+		current = to.key.Path.Base()
 	}
 	c, exists := x.cfg.Tree.Lookup(standard.key.Path)
 	if !exists || c.Schema.SettingIndex(history.SettingTwins) < 0 {

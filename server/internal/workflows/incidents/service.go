@@ -103,7 +103,8 @@ func (s *Service) run(ctx context.Context) error {
 
 	open, failing := keeper.Alerts{}, false
 	for ctx.Err() == nil {
-		changed, queued := s.Commits.Pulse.Next(), s.Router.QueueChanged()
+		changed := s.Commits.Pulse.Next()
+		queued := s.Router.QueueChanged()
 		busy, err := s.pass(ctx, open, feed.Next())
 		if err != nil && !failing && ctx.Err() == nil {
 			s.Log.Error("incidents cannot be updated now", "error", err)

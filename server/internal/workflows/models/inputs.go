@@ -48,7 +48,8 @@ func (r *runner) matches(in *input) []model.Address {
 	var ids []identity
 	in.selection.Each(r.m.Tree, r.bindings.decider, r.author.Principal, func(c *tree.Context, v *model.Variable) {
 		if v.Type.IsScalar() || in.Sort == formula.Text && v.Type == model.TypeString {
-			found, ids = append(found, model.Address{Path: c.Path, Name: v.Name}), append(ids, identity{c.ID, v.Name})
+			found = append(found, model.Address{Path: c.Path, Name: v.Name})
+			ids = append(ids, identity{c.ID, v.Name})
 		}
 	})
 	reader := tags.NewReader(r.m.Tree, r.bindings.decider, r.author.Principal)
@@ -131,7 +132,8 @@ func (r *runner) list(found []model.Address, onlyGood bool, units *[]string) (an
 		if onlyGood && s.Quality.Level != model.Good {
 			continue
 		}
-		if quality = worse(quality, s.Quality); !s.Value.IsNone() {
+		quality = worse(quality, s.Quality)
+		if !s.Value.IsNone() {
 			list, *units = append(list, number(s.Value)), append(*units, unit)
 		}
 	}

@@ -75,7 +75,8 @@ func (r *recorder) earlierSeries(ctx context.Context, receiver *tree.Context, ru
 	})
 
 	known, err := r.m.Receivers.Known(ctx, receiver, rule.Name)
-	found, own := map[string]map[string]string{}, lineage.AtLeast(rule.Labels)
+	found := map[string]map[string]string{}
+	own := lineage.AtLeast(rule.Labels)
 	for _, set := range known {
 		if own.Matches(set) && !slices.ContainsFunc(otherRules, func(p lineage.Pattern) bool { return p.Matches(set) }) {
 			found[labels.FromMap(set).String()] = set

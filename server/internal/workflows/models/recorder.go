@@ -201,7 +201,8 @@ func (r *recorder) store(ctx context.Context, receiver *tree.Context, i int, at 
 			add(result{set, noValue, model.QualityStale})
 		}
 	}
-	if r.current[i] = now; all == nil {
+	r.current[i] = now
+	if all == nil {
 		return nil
 	}
 	return r.m.Receivers.Record(ctx, receiver, at, all, values, qualities)

@@ -114,7 +114,8 @@ func (m *Models) eachRuleFor(s query.Selectors, visit func(*recorder, *series.Re
 	known := map[string]string{}
 	for _, r := range all {
 		for i := range r.records.rules {
-			if known[labelName] = r.records.rules[i].Name; !s.MaySelect(known) {
+			known[labelName] = r.records.rules[i].Name
+			if !s.MaySelect(known) {
 				continue
 			}
 			if _, err := r.open(); err == nil {

@@ -153,7 +153,8 @@ func (r *runner) evaluate(ctx context.Context) (results []model.Sample, problem 
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	r.bind()
-	results, r.units = all(misconfigured), make([]string, len(r.variables))
+	results = all(misconfigured)
+	r.units = make([]string, len(r.variables))
 	for i := range r.variables {
 		v := &r.variables[i]
 		err := errors.New("it depends on itself")

@@ -163,7 +163,8 @@ func (d *disk) erase(ctx context.Context) error {
 			}
 			return nil
 		})
-		if more = errors.Is(err, errEnough); err == nil {
+		more = errors.Is(err, errEnough)
+		if err == nil {
 			commit.Changes = append(commit.Changes, store.DeleteRecord{Space: space, Key: headPrefix + d.name})
 		} else if !more {
 			return err

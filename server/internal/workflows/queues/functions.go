@@ -61,7 +61,8 @@ func (q *queue) put(ctx context.Context, given controller.Arguments) ([]model.Ar
 		}
 		results = putResults(ids, duplicates)
 		if changes := router.ResultChanges(ctx, results); changes != nil {
-			q.results, q.resultIDs = append(q.results, changes...), q.resultIDs+len(ids)
+			q.results = append(q.results, changes...)
+			q.resultIDs = q.resultIDs + len(ids)
 		}
 		return nil
 	})
@@ -86,7 +87,8 @@ func putResults(ids []uint64, duplicates int) []model.Argument {
 const answerMargin = 500 * time.Millisecond
 
 func (q *queue) take(ctx context.Context, given controller.Arguments) ([]model.Argument, error) {
-	count, wait := valueOr(given["count"], model.Int64(1)).Int64(), given["wait"].Duration()
+	count := valueOr(given["count"], model.Int64(1)).Int64()
+	wait := given["wait"].Duration()
 	timeout, err := q.reservation(given)
 	if err = cmp.Or(err, checkRange("count", count, 1, maxBatch), checkRange("wait", wait, 0, maxWait)); err != nil {
 		return nil, err
@@ -220,7 +222,8 @@ func (q *queue) inBatches(ctx context.Context, given controller.Arguments, step 
 		if err != nil && count > 0 {
 			return nil, model.Errorf(model.KindOf(err), "stopped after %d messages: %w", count, err)
 		}
-		if count += len(changed); err != nil || len(changed) < maxBatch {
+		count += len(changed)
+		if err != nil || len(changed) < maxBatch {
 			return countResults(count), err
 		}
 		selection.After = changed[len(changed)-1].ID

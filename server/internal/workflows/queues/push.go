@@ -49,7 +49,8 @@ func (q *queue) target(ctx context.Context, c *tree.Context) (_ *target, err err
 	}
 	values := map[string]model.Value{}
 	for i, s := range c.Schema.Settings {
-		if values[s.Name] = c.Setting(i); s.Secret {
+		values[s.Name] = c.Setting(i)
+		if s.Secret {
 			if values[s.Name], err = q.env.Store.Secret(ctx, c.ID, s.Name); err != nil {
 				return nil, err
 			}
@@ -66,11 +67,13 @@ func (q *queue) pushTo(ctx context.Context, t *target, configured <-chan struct{
 			return
 		default:
 		}
-		available, resume := q.available.Next(), (<-chan time.Time)(nil)
+		available := q.available.Next()
+		resume := (<-chan time.Time)(nil)
 		switch found, refused := q.pushOne(ctx, t); {
 		case refused != nil && refused.outage:
 			outages++
-			available, resume = nil, time.After(max(outageBackoff.Exact(outages), refused.retryAfter))
+			available = nil
+			resume = time.After(max(outageBackoff.Exact(outages), refused.retryAfter))
 		case found:
 			outages = 0
 			continue

@@ -198,7 +198,8 @@ func (q *queue) variableValues(now model.Time) []model.Value {
 
 // publish updates the variables that have changed.
 func (q *queue) publish() {
-	now, slots := model.TimeOf(q.env.Now()), q.context.Load().Slots
+	now := model.TimeOf(q.env.Now())
+	slots := q.context.Load().Slots
 	values := q.variableValues(now)
 	var batch tree.Batch
 	for i, v := range values[:min(len(values), int(slots.Count))] {

@@ -55,7 +55,9 @@ func newTarget(get func(name string) model.Value) (*target, error) {
 	t.header = http.Header{"User-Agent": {"Banyan"}, "Content-Type": {contentType}}
 	for i, line := range strings.Split(get(settingPushHeaders).Text(), "\n") {
 		name, value, found := strings.Cut(line, ":")
-		if name, value = strings.TrimSpace(name), strings.TrimSpace(value); name == "" && !found {
+		name = strings.TrimSpace(name)
+		value = strings.TrimSpace(value)
+		if name == "" && !found {
 			continue
 		}
 		if !found || !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(value) {

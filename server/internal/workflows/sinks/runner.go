@@ -88,7 +88,8 @@ func (r *runner) run(ctx context.Context) {
 				state = stateCatchingUp
 			}
 			r.report(ctx, state, done.incomplete)
-			if failures = 0; !done.more {
+			failures = 0
+			if !done.more {
 				backoff.Sleep(ctx, r.every)
 			}
 		}
@@ -178,7 +179,8 @@ func (r *runner) commit(ctx context.Context, before position) error {
 	defer cancel()
 	// An idle sink commits nothing. The position is stored before the feed's cursors: a crash between
 	// the two may count a loss twice, but cannot hide one.
-	if before.Complete = r.pos.Complete; r.pos != before {
+	before.Complete = r.pos.Complete
+	if r.pos != before {
 		if err := r.save(callCtx, r.pos); err != nil {
 			return err
 		}

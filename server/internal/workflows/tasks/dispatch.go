@@ -23,7 +23,8 @@ type rate struct {
 func (t *task) dispatch(taskCtx context.Context, running *sync.WaitGroup) {
 	var started rate
 	for taskCtx.Err() == nil {
-		runsChanged, changed := t.runsChanged.Next(), t.changed.Next()
+		runsChanged := t.runsChanged.Next()
+		changed := t.changed.Next()
 		r, wait := t.next(&started)
 		var free chan<- struct{}
 		if r != nil {

@@ -118,7 +118,8 @@ func (t *task) runFor(ctx context.Context, by access.Principal, given controller
 	}
 	var took time.Duration
 	if r := t.find(number); r != nil {
-		if took = r.Duration; o.Status == "" {
+		took = r.Duration
+		if o.Status == "" {
 			o.Status = r.Status
 		}
 	}
@@ -151,7 +152,8 @@ func (s *Service) test(ctx context.Context, by access.Principal, c *tree.Context
 	default:
 		return nil, &model.Error{Kind: model.KindExhausted, Detail: "too many tests are running on this node", Remedy: "try again when one has ended"}
 	}
-	h, began := &host{Service: s, who: by, task: c, live: given["live"].Bool()}, time.Now()
+	h := &host{Service: s, who: by, task: c, live: given["live"].Bool()}
+	began := time.Now()
 	job := jobOf(c, source.Text(), input, &summary{Trigger: triggerTest, By: by.Chain.String(), Created: s.cfg.Now(), Attempts: 1})
 	o := script.Run(ctx, job, h.answer)
 	if err := ctx.Err(); err != nil {

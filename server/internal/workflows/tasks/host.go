@@ -95,7 +95,8 @@ func fitsInt64(f float64) bool { return f == math.Trunc(f) && math.Abs(f) < 1<<6
 
 // execute sends a request through the router. In a dry run it only checks the right.
 func (h *host) execute(ctx context.Context, c *tree.Context, entity access.Entity, need model.Right, q router.Request) (script.Answer, error) {
-	at, results := model.Address{Path: c.Path, Name: q.Name}, script.Record{}
+	at := model.Address{Path: c.Path, Name: q.Name}
+	results := script.Record{}
 	if !h.live {
 		words := []string{"would", q.Op.String(), at.String()}
 		if q.Op == controller.OpSet {

@@ -67,7 +67,8 @@ func (l *lineage) take(queue model.Path, body string) int {
 	if len(depths) == 0 {
 		return 0
 	}
-	if l.depths[key], l.size = depths[1:], l.size-1; len(depths) == 1 {
+	l.depths[key], l.size = depths[1:], l.size-1
+	if len(depths) == 1 {
 		delete(l.depths, key)
 	}
 	return depths[0]

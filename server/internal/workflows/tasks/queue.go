@@ -103,7 +103,8 @@ func (c *consumer) process(taskCtx context.Context, message controller.Arguments
 		return err // the reservation expires
 	}
 
-	ended, depth := make(chan script.Outcome, 1), c.s.lineage.take(c.queue, body)
+	ended := make(chan script.Outcome, 1)
+	depth := c.s.lineage.take(c.queue, body)
 	number, err := c.enqueue(taskCtx, c.d, cause{
 		trigger: triggerQueue, by: fmt.Sprintf("%s#%d", c.queue, message["id"].Int64()), input: body, depth: depth, outcome: ended,
 		delivery: delivery, with: c.acked,

@@ -57,7 +57,8 @@ func (h *host) current(address string) ([]script.Record, error) {
 	if !exists {
 		return nil, access.NotFound("get", at)
 	}
-	v, q := h.cfg.Router.ShownAt(h.who, at, r.Sample.Value), r.Sample.Quality
+	v := h.cfg.Router.ShownAt(h.who, at, r.Sample.Value)
+	q := r.Sample.Quality
 	fields := sample(v, q.Level.String(), q.Reason.String(), r.Sample.Source)
 	fields["last"], fields["unit"] = v, model.String(r.Unit)
 	return []script.Record{script.RecordOf(fields)}, nil

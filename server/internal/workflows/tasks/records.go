@@ -155,7 +155,8 @@ func (t *task) restore(prefix, name string, value []byte) error {
 	if err := json.Unmarshal(value, &r.summary); err != nil {
 		return err
 	}
-	t.runs, t.progress.Runs = append(t.runs, r), max(t.progress.Runs, r.Number)
+	t.runs = append(t.runs, r)
+	t.progress.Runs = max(t.progress.Runs, r.Number)
 	return nil
 }
 

@@ -105,7 +105,8 @@ func (t *task) enqueue(ctx context.Context, d *definition, c cause) (int64, erro
 	if err != nil {
 		return 0, err
 	}
-	t.progress, t.runs = p, append(t.runs, r)
+	t.progress = p
+	t.runs = append(t.runs, r)
 	if c.skip != "" {
 		t.finish(ctx, r, script.Outcome{Status: statusSkipped, Error: c.skip}, 0)
 	}
@@ -165,7 +166,8 @@ func (t *task) finish(ctx context.Context, r *run, o script.Outcome, took time.D
 	if retryable && err == nil && r.Attempts <= d.number(settingRetries) {
 		r.Status, r.NotBefore = statusWaiting, now.Add(d.backoff(r.Attempts))
 	} else {
-		stored.Input, p.LastEnded = []byte(controller.Clip(string(stored.Input), storedInputBytes)), now
+		stored.Input = []byte(controller.Clip(string(stored.Input), storedInputBytes))
+		p.LastEnded = now
 		if failed {
 			p.Failed, p.Problem = p.Failed+1, r.describe()
 		} else if o.Status == script.OK {

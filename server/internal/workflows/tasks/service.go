@@ -129,7 +129,8 @@ func (s *Service) supervise(ctx context.Context) error {
 	for {
 		wanted := map[*task]bool{}
 		for _, t := range s.all() {
-			if wanted[t] = true; stop[t] != nil {
+			wanted[t] = true
+			if stop[t] != nil {
 				continue
 			}
 			taskCtx, cancel := context.WithCancel(ctx)

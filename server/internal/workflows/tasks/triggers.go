@@ -38,7 +38,8 @@ func encode(v map[string]any) string {
 // runSchedule makes one run for each due time. All times that were missed in an outage make a single
 // run, which is skipped if the latest of them is longer ago than catch_up.
 func (t *task) runSchedule(ctx context.Context, d *definition) {
-	expression, catchUp := d.text(settingSchedule), d.SettingNamed(settingCatchUp).Duration()
+	expression := d.text(settingSchedule)
+	catchUp := d.SettingNamed(settingCatchUp).Duration()
 	zone, err := schedule.ParseZone(d.text(settingTimezone))
 	for err == nil && ctx.Err() == nil {
 		now := t.s.cfg.Now().In(zone)
@@ -98,7 +99,8 @@ func (t *task) watchEvents(ctx context.Context, d *definition, logName model.Log
 			}
 			after = reached
 			t.mu.Lock()
-			if t.progress.Events[logName] = after; time.Since(marked) > markEvery {
+			t.progress.Events[logName] = after
+			if time.Since(marked) > markEvery {
 				marked = time.Now()
 				t.warnUnsaved(t.s.commit(ctx, t.put(prefixProgress, "", t.progress)))
 			}
@@ -139,7 +141,8 @@ func (t *task) triggerByEvents(ctx context.Context, d *definition, when *conditi
 		c := cause{trigger: triggerEvent, advance: func(p *progress) { p.Events[logName] = e.Key }}
 		fields := map[string]any{}
 		for _, f := range e.Fields {
-			if fields[f.Name] = json.RawMessage(shown(f.Value).JSON()); f.Value.Type() == model.TypeInt64 {
+			fields[f.Name] = json.RawMessage(shown(f.Value).JSON())
+			if f.Value.Type() == model.TypeInt64 {
 				fields[f.Name] = f.Value.Int64()
 			}
 			if f.Name == fieldDepth {
@@ -269,7 +272,8 @@ func (t *task) markAlert(ctx context.Context, d *definition, id string, active b
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.alerts[id] = true; !active {
+	t.alerts[id] = true
+	if !active {
 		delete(t.alerts, id)
 	}
 	return ctx.Err() == nil

@@ -49,7 +49,8 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func (s *Service) webhook(r *http.Request) (controller.Arguments, error) {
 	const op = "run"
-	who, query := auth.CallerOf(r.Context()).Principal, r.URL.Query()
+	who := auth.CallerOf(r.Context()).Principal
+	query := r.URL.Query()
 	path, err := model.ParsePath(query.Get("path"))
 	if err != nil {
 		return nil, &model.Error{Kind: model.KindInvalid, Err: err, Remedy: "name the task, as in /v1/tasks?path=/tasks/NAME"}

@@ -71,14 +71,16 @@ func resolve(ctx context.Context, host string) (netip.Addr, error) {
 
 // Port opens a TCP connection, and closes it without sending anything.
 func Port(ctx context.Context, host string, port uint16) Result {
-	target, began := net.JoinHostPort(host, strconv.Itoa(int(port))), time.Now()
+	target := net.JoinHostPort(host, strconv.Itoa(int(port)))
+	began := time.Now()
 	conn, err := (&net.Dialer{Timeout: connectTimeout}).DialContext(ctx, "tcp", target)
 	step := Step{Took: time.Since(began)}
 
 	var failure net.Error
 	switch {
 	case err == nil:
-		step.Address, step.Outcome = conn.RemoteAddr().String(), "open"
+		step.Address = conn.RemoteAddr().String()
+		step.Outcome = "open"
 		_ = conn.Close() // nothing was sent
 	case errors.Is(err, syscall.ECONNREFUSED):
 		step.Outcome = "closed"

@@ -106,7 +106,8 @@ func (s *Server) noteRetention(stats *apiv1.AlertStats, f *filter, p period, all
 		}
 		// A user who reads transitions from a log may know how far back it reaches.
 		log, _ := o.root.Join(controller.EventsPath)
-		dropped, oldest := s.Variable(log, "dropped"), s.Variable(log, "oldest")
+		dropped := s.Variable(log, "dropped")
+		oldest := s.Variable(log, "oldest")
 		switch {
 		case dropped.IsNone():
 			stats.RetentionUnknown = append(stats.RetentionUnknown, o.name)

@@ -22,7 +22,8 @@ func (x *Index) LeftOut(d *access.Decider, who access.Principal, path model.Path
 			path = at // path was a part of this device
 		}
 	}
-	coverage, nodes := x.Subjects.Coverage(d, who), map[string]bool{}
+	coverage := x.Subjects.Coverage(d, who)
+	nodes := map[string]bool{}
 	isDevice, device := map[*model.Schema]bool{}, model.Root
 	descend := func(at model.Path) bool { return (at.IsRoot() || at != device) && d.MayMatchBelow(who, at) }
 	x.Tree.Walk(path, descend, func(c *tree.Context) bool {

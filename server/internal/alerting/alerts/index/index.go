@@ -108,7 +108,8 @@ func (x *Index) Run(ctx context.Context) error {
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
 	for {
-		changed, queue := x.Commits.Pulse.Next(), x.Router.QueueChanged()
+		changed := x.Commits.Pulse.Next()
+		queue := x.Router.QueueChanged()
 		x.mu.Lock()
 		x.refresh(ctx)
 		x.mu.Unlock()

@@ -224,7 +224,8 @@ func (r *run) query(ctx context.Context) error {
 		r.notes[fmt.Sprintf("the period is long, so the query ran every %s instead of every %s", coarse, r.Rule.Every)] = true
 	}
 
-	e, learning := series.NewEvaluator(r.Rule, r.Query), map[string]bool{}
+	e := series.NewEvaluator(r.Rule, r.Query)
+	learning := map[string]bool{}
 	err := e.Replay(ctx, r.from, r.until, step, func(at time.Time, s *series.Sample) {
 		learning[s.Name] = learning[s.Name] || s.Reason == series.Learning
 		r.observe(s.Name, model.TimeOf(at), s.Verdict, model.Float64(s.Value))

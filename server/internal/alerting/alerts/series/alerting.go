@@ -100,7 +100,8 @@ func Rows(setting string, v model.Value, columns []model.Column, limit int) (row
 
 func templatesOf(setting string, v model.Value) (map[string]string, map[string]promrules.Template, error) {
 	rows, err := Rows(setting, v, pairColumns, promrules.MaxPairs)
-	texts, templates := map[string]string{}, map[string]promrules.Template{}
+	texts := map[string]string{}
+	templates := map[string]promrules.Template{}
 	for i, row := range rows {
 		name := row[0]
 		if _, twice := texts[name]; twice || !promrules.LabelName.MatchString(name) || name == labelName {

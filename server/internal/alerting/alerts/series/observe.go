@@ -128,7 +128,8 @@ func (v *Observer) Observe(ctx context.Context, clock func() time.Time, followed
 	// Find out whether any alert begins or may end. Only then are the inputs examined.
 	changes, alerting := false, v.rule.Alerting != nil
 	for i := range o.Samples {
-		key, verdict := lifecycle.Digest(o.Samples[i].Name), o.Samples[i].Verdict
+		key := lifecycle.Digest(o.Samples[i].Name)
+		verdict := o.Samples[i].Verdict
 		ends := verdict == lifecycle.Clear && followed[key]
 		begins := verdict == lifecycle.Raise && !followed[key]
 		changes = changes || ends || begins
@@ -192,7 +193,8 @@ func (v *Observer) instant(ctx context.Context, text string) ([]*apiv1.QuerySeri
 // measure runs the query without its comparisons.
 func (v *Observer) measure(ctx context.Context, o *Outcome, text string, sameValues bool, selectors query.Selectors) error {
 	found, err := v.instant(ctx, text)
-	names, alerting := NamesOf(found), v.rule.Alerting != nil
+	names := NamesOf(found)
+	alerting := v.rule.Alerting != nil
 	var nanSeries Set
 	o.Values = map[string]float64{}
 	for i, s := range found {

@@ -62,7 +62,8 @@ func parseIncoming(body []byte) (all []alerts.External, truncated int, err error
 			Key: a.Fingerprint, Active: a.Status == "firing", Severity: cmp.Or(severity.OfAlert(a.Labels["severity"]), model.SeverityWarning), Labels: a.Labels,
 			Message: cmp.Or(a.Annotations["summary"], a.Annotations["description"], a.Annotations["message"], a.Labels["alertname"], "Alert from Alertmanager"),
 		}
-		if e.Runbook = cmp.Or(a.Annotations["runbook_url"], a.Annotations["runbook"]); a.Annotations["description"] != e.Message {
+		e.Runbook = cmp.Or(a.Annotations["runbook_url"], a.Annotations["runbook"])
+		if a.Annotations["description"] != e.Message {
 			e.Description = a.Annotations["description"]
 		}
 		if e.Key == "" {

@@ -142,7 +142,8 @@ func (r *Review) checkTerm(t tags.Term) string {
 
 	// Where values cannot be listed, only one that is close to a known value is suspect. Digits do
 	// not count: web2 is not a misspelling of web1.
-	known, anyValue := slices.Collect(maps.Keys(l.values)), l.free || l.hinted
+	known := slices.Collect(maps.Keys(l.values))
+	anyValue := l.free || l.hinted
 	if anyValue {
 		stem := withoutDigits(t.Value)
 		known = slices.DeleteFunc(known, func(value string) bool { return withoutDigits(value) == stem })

@@ -12,7 +12,9 @@ import (
 // and section.
 func variedFirst(alerts []*Alert) []*Alert {
 	type place struct{ run, repeat int }
-	places, seen, run := map[*Alert]place{}, map[string]int{}, 0
+	places := map[*Alert]place{}
+	seen := map[string]int{}
+	run := 0
 	for i, a := range alerts {
 		if i > 0 && (a.Severity != alerts[i-1].Severity || summarySection(a) != summarySection(alerts[i-1])) {
 			run++

@@ -71,7 +71,8 @@ func subject(a *Alert) string {
 		byChance := isNumber(label) && !leadsWithDevice // it may be the value
 		return mentions(what, label) && !byChance
 	})
-	site, label := Clip(a.Site, 60), Clip(strings.Join(unnamed, ", "), 60)
+	site := Clip(a.Site, 60)
+	label := Clip(strings.Join(unnamed, ", "), 60)
 
 	switch {
 	case a.Label == "" && mentions(what, a.Site): // about the node itself

@@ -187,7 +187,8 @@ func (r Return) subject() string {
 
 // describe returns one sentence about the outage.
 func (r Return) describe(zone *time.Location) string {
-	since, ended := formatTime(r.Since.In(zone)), formatTime(r.Ended.In(zone))
+	since := formatTime(r.Since.In(zone))
+	ended := formatTime(r.Ended.In(zone))
 	name := r.subject()
 	if r.Link {
 		name = "T" + name[1:]
@@ -251,7 +252,8 @@ func summaryTitle(n *Notification) string {
 		lead = cmp.Or(firstOf(inSection(n, summaryEnded), "ended"), firstOf(inSection(n, summaryRestarted), "restarted"))
 	}
 
-	news, rest := firstOf(fresh, "new"), firstOf(known, "still active")
+	news := firstOf(fresh, "new")
+	rest := firstOf(known, "still active")
 	parts := []string{lead, news, rest} // nothing is open, or the lead is about the worst
 	switch worst := worstOf(open); {
 	case slices.Contains(fresh, worst):

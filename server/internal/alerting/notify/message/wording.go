@@ -120,7 +120,8 @@ func (w Wording) linked(n *Notification) *Notification {
 	if console == "" || console == noConsole {
 		return &linked
 	}
-	linked.Alerts, linked.Link = slices.Clone(n.Alerts), console+"/#/alerts"
+	linked.Alerts = slices.Clone(n.Alerts)
+	linked.Link = console + "/#/alerts"
 	for i := range linked.Alerts {
 		if a := &linked.Alerts[i]; n.Event == EventTest {
 			a.Link = linked.Link // there is no such alert

@@ -167,7 +167,9 @@ func (r *reported) begin(up bool) bool {
 func (r *reported) finish(up bool, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.up, r.running, r.failed = up, false, err != nil
+	r.up = up
+	r.running = false
+	r.failed = err != nil
 	r.next = time.Now().Add(repeatEvery)
 	if r.failed {
 		r.next = time.Now().Add(reportTimeout)

@@ -63,7 +63,8 @@ func postable(n *message.Notification, now time.Time) []postableAlert {
 			p.StartsAt = now
 		}
 		for _, severity := range announced(a) {
-			p.Labels, p.GeneratorURL = map[string]string{"alertname": path.Base(a.Definition)}, a.Link
+			p.Labels = map[string]string{"alertname": path.Base(a.Definition)}
+			p.GeneratorURL = a.Link
 			for name, value := range a.Labels {
 				if labelName.MatchString(name) && value != "" {
 					p.Labels[name] = value

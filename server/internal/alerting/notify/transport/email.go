@@ -276,7 +276,8 @@ func transfer(client *smtp.Client, m *mail.Msg, only []string) (string, error) {
 		case !errors.As(err, &reply):
 			return "", err
 		case permanentSMTP(err):
-			refused, reason = append(refused, fmt.Sprintf("%s (%v)", envelope, smtpFailure(err))), cmp.Or(reason, err)
+			refused = append(refused, fmt.Sprintf("%s (%v)", envelope, smtpFailure(err)))
+			reason = cmp.Or(reason, err)
 		default:
 			deferred[to.Address], reason = smtpFailure(err).Error(), err
 		}

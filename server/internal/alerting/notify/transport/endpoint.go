@@ -117,7 +117,8 @@ func parseHeaders(text string) (http.Header, error) {
 			continue
 		}
 		name, value, found := strings.Cut(line, ":")
-		name, value = strings.TrimSpace(name), strings.TrimSpace(value)
+		name = strings.TrimSpace(name)
+		value = strings.TrimSpace(value)
 		if !found || !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(value) {
 			return nil, invalid.Setting(SettingHeaders, "write one header a line, like X-Api-Key: abc123", "line %d is not a header", i+1)
 		}

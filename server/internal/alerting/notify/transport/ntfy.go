@@ -26,7 +26,8 @@ func prepareNtfy(w *webhook) error {
 
 	// The trailing slash makes ntfy return an error, instead of showing raw JSON, if a topic was
 	// mistaken for a prefix.
-	w.url.Path, w.url.RawPath = strings.TrimSuffix(root, "/")+"/", ""
+	w.url.Path = strings.TrimSuffix(root, "/") + "/"
+	w.url.RawPath = ""
 	if w.template != nil && !w.isJSON {
 		w.url.Path += w.to
 	}

@@ -52,7 +52,8 @@ func NewWebhook(get Settings) (Sender, error) {
 	if w.Endpoint, err = NewEndpoint(get, p.example); err != nil {
 		return nil, err
 	}
-	if w.check = p.check; p.bearer {
+	w.check = p.check
+	if p.bearer {
 		w.useBearer(get)
 	}
 	if w.key, err = parseSigningKey(get(SettingSigningKey).Text()); err != nil {

@@ -42,7 +42,8 @@ type chat struct {
 // NewChat validates the settings of a channel. It opens no connection.
 func NewChat(get Settings) (Sender, error) {
 	c := &chat{logins: make(chan struct{}, maxLogins)}
-	account, mode := get(SettingUsername).Text(), get(SettingTLS).Text()
+	account := get(SettingUsername).Text()
+	mode := get(SettingTLS).Text()
 	if !bareJID.MatchString(account) {
 		return nil, invalid.Setting(SettingUsername, "write it like banyan@example.com", "%.60q is not an XMPP address", account)
 	}
@@ -161,7 +162,8 @@ func (c *chat) login() (*xmpp.Client, error) {
 	var first error
 	if !c.plain.Load() {
 		client, err := c.options.NewClient()
-		if first = err; err == nil || !strings.Contains(err.Error(), "auth failure") {
+		first = err
+		if err == nil || !strings.Contains(err.Error(), "auth failure") {
 			return client, err
 		}
 	}

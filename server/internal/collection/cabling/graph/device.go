@@ -70,7 +70,8 @@ func Remember(earlier, current []Sighting, now model.Time) []Sighting {
 	all := slices.Clone(current)
 	onPort := map[string][]int{}
 	for i := range all {
-		all[i].Since, onPort[all[i].Port] = now, append(onPort[all[i].Port], i)
+		all[i].Since = now
+		onPort[all[i].Port] = append(onPort[all[i].Port], i)
 	}
 	for _, old := range earlier {
 		here := onPort[old.Port]
@@ -171,7 +172,8 @@ func findPort(ports []Port, id, description string) *Port {
 // abbreviates reports whether short is an abbreviation of long. For example, Gi0/1, "Gig 0/1" and
 // GE0/1 all abbreviate GigabitEthernet0/1.
 func abbreviates(short, long string) bool {
-	i, j := strings.IndexAny(short, "0123456789"), strings.IndexAny(long, "0123456789")
+	i := strings.IndexAny(short, "0123456789")
+	j := strings.IndexAny(long, "0123456789")
 	if i < 2 || j < 2 || short[i:] != long[j:] {
 		return false
 	}

@@ -135,7 +135,8 @@ func (g *Graph) withoutMoved(views []Cable) (kept []Cable) {
 	for n := range g.Far {
 		for i := range g.Far[n] {
 			v := views[0]
-			if views = views[1:]; !v.Seen && (taken(v.A, v.B, v.since) || taken(v.B, v.A, v.since)) {
+			views = views[1:]
+			if !v.Seen && (taken(v.A, v.B, v.since) || taken(v.B, v.A, v.since)) {
 				g.Far[n][i] = Moved
 			} else {
 				kept = append(kept, v)

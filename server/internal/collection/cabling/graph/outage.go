@@ -68,7 +68,8 @@ func (g *Graph) Outage(status []Status, attached, self []int) []Verdict {
 			return slices.ContainsFunc(g.witnesses(status, next, witnesses), func(w int) bool { return status[w].Vouches(s.Since, s.Polled) })
 		})
 		if own || reached[n] >= 0 {
-			verdicts[n].Doubt, causes = !own, append(causes, n)
+			verdicts[n].Doubt = !own
+			causes = append(causes, n)
 		}
 	}
 	for n, cause := range g.breadthFirst(causes, func(n int) bool { return reached[n] < 0 || status[n].State == Dead }) {
@@ -160,7 +161,8 @@ func (g *Graph) Forgets(status []Status, near, sighting int, portDown bool) bool
 		if c.B.Node != far || c.A.Node == near || !g.reports(c.A.Node, far) {
 			continue
 		}
-		if beyond = true; answers(c.A.Node) {
+		beyond = true
+		if answers(c.A.Node) {
 			return true
 		}
 	}

@@ -77,7 +77,9 @@ func (r *Rollout) Record(id string, report trial.Report, now time.Time) {
 	if m.Verdict != report.Verdict {
 		m.Excused = false
 	}
-	m.Report, m.lastReport, m.silent = report, now, false
+	m.Report = report
+	m.lastReport = now
+	m.silent = false
 }
 
 // Due reports whether the site is still to get the version.

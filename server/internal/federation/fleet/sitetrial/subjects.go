@@ -21,7 +21,8 @@ import (
 func (t *Trials) noteBefore(ctx context.Context, who access.Principal, r *record, paths []model.Path) error {
 	r.secrets = map[model.Path]*secrets{}
 	for _, p := range t.locationsOf(who, paths) {
-		subject, private := &trial.Subject{Name: p.Path.String()}, &secrets{}
+		subject := &trial.Subject{Name: p.Path.String()}
+		private := &secrets{}
 		if !p.OfProfile.IsRoot() { // the readers of the report may see the profile, and perhaps not the device
 			subject.Name = "a device with " + p.OfProfile.String()
 		}
@@ -70,7 +71,8 @@ func (t *Trials) locationsOf(who access.Principal, paths []model.Path) (places [
 	t.cfg.Tree.Walk(controller.DevicesPath, nil, func(c *tree.Context) bool {
 		for _, name := range controller.SplitList(c.SettingNamed(devices.SettingProfile).Text()) {
 			if profile, changes := profiles[name]; changes && !listed[c.Path] {
-				users, listed[c.Path] = append(users, location{Path: c.Path, OfProfile: profile}), true
+				users = append(users, location{Path: c.Path, OfProfile: profile})
+				listed[c.Path] = true
 			}
 		}
 		return true
@@ -114,10 +116,13 @@ func (t *Trials) startIfApplied(ctx context.Context, r *record) error {
 			return err
 		}
 		if changed {
-			places, subjects = append(places, r.Places[i]), append(subjects, r.Subjects[i])
+			places = append(places, r.Places[i])
+			subjects = append(subjects, r.Subjects[i])
 		}
 	}
-	r.Places, r.Subjects, r.unsaved = places, subjects, true
+	r.Places = places
+	r.Subjects = subjects
+	r.unsaved = true
 	r.Report = trial.Report{Verdict: trial.Running}
 	return nil
 }

@@ -81,7 +81,8 @@ func (c Chart) ticks() (ticks []float64) {
 		stacked := 0.0
 		for _, s := range c.Series {
 			if v := s.Points[i].Value; v != nil {
-				if low, high, stacked = min(low, *v), max(high, *v), stacked+*v; c.Form == Bars {
+				low, high, stacked = min(low, *v), max(high, *v), stacked+*v
+				if c.Form == Bars {
 					high = max(high, stacked)
 				}
 			}

@@ -214,7 +214,8 @@ func (r Row) MarshalJSON() ([]byte, error) {
 
 // bars returns the length of each row's bar in a column, from 0 to 1.
 func (t *Table) bars(column int) []float64 {
-	lengths, largest := make([]float64, len(t.Rows)), math.SmallestNonzeroFloat64
+	lengths := make([]float64, len(t.Rows))
+	largest := math.SmallestNonzeroFloat64
 	for i, row := range t.Rows {
 		if v, ok := Number(row.Cells[column]); ok && v > 0 {
 			lengths[i], largest = v, max(largest, v)

@@ -194,7 +194,8 @@ func (p *printer) wrap(text string, width float64) (lines []string) {
 	for len(rest) > 0 {
 		fits, lastBreak := 0, 0
 		for used := 0.0; fits < len(rest); fits++ {
-			if used += p.GetStringWidth(string(rest[fits])); used > width+0.01 && fits > 0 {
+			used += p.GetStringWidth(string(rest[fits]))
+			if used > width+0.01 && fits > 0 {
 				break
 			}
 			if rest[fits] == ' ' || rest[fits] == '/' {
@@ -204,7 +205,8 @@ func (p *printer) wrap(text string, width float64) (lines []string) {
 		if fits < len(rest) && lastBreak > 1 {
 			fits = lastBreak
 		}
-		lines, rest = append(lines, strings.TrimSpace(string(rest[:fits]))), rest[fits:]
+		lines = append(lines, strings.TrimSpace(string(rest[:fits])))
+		rest = rest[fits:]
 	}
 	return lines
 }
@@ -238,7 +240,8 @@ func (p *printer) heading(d *Document) {
 
 	x := margin + pageWidth
 	for _, f := range d.Figures {
-		label, value := p.drawable(f.Label), p.drawable(f.Value)
+		label := p.drawable(f.Label)
+		value := p.drawable(f.Value)
 		p.font("B", 15, ink)
 		width := p.GetStringWidth(value)
 		p.font("", 8.5, muted)

@@ -47,7 +47,8 @@ func (p *printer) bands(t *Table) []*band {
 			name, _ := row.Cells[i].(labelledPath)
 			widths[i] = max(widths[i], p.GetStringWidth(p.drawable(Text(row.Cells[i]))), p.GetStringWidth(p.drawable(name.path))*pathSize/tableSize)
 		}
-		if widths[i] = min(widths[i]+2*padding, maxColumn); c.Bar {
+		widths[i] = min(widths[i]+2*padding, maxColumn)
+		if c.Bar {
 			widths[i], bars[i] = widths[i]+barWidth, t.bars(i)
 		}
 		total += widths[i]
@@ -97,7 +98,9 @@ func narrowText(t *Table, widths []float64, excess float64) {
 func (p *printer) row(b *band, index int) {
 	style, c, flagged := "B", muted, false
 	if index >= 0 {
-		style, c, flagged = "", ink, b.table.Rows[index].Flagged
+		style = ""
+		c = ink
+		flagged = b.table.Rows[index].Flagged
 	}
 	p.font(style, tableSize, c)
 	cells := make([][]string, len(b.columns))
@@ -109,7 +112,8 @@ func (p *printer) row(b *band, index int) {
 			text = Text(b.table.Rows[index].Cells[column])
 		}
 		cells[i] = p.wrap(text, b.textWidth(i))
-		if pathFrom[i] = len(cells[i]); index >= 0 {
+		pathFrom[i] = len(cells[i])
+		if index >= 0 {
 			name, _ := b.table.Rows[index].Cells[column].(labelledPath)
 			cells[i] = append(cells[i], p.wrap(name.path, b.textWidth(i)*tableSize/pathSize)...)
 		}

@@ -75,7 +75,8 @@ func (d *Document) readable(usable func(label string) bool) *Document {
 func (t *Table) readable(labels map[string]string, usable func(label string) bool) *Table {
 	out := &Table{Title: t.Title, Rows: make([]Row, len(t.Rows))}
 	for j, c := range t.Columns {
-		decimals, empty := t.decimals(j), len(t.Rows) > 0 && j > 0 && !c.Main
+		decimals := t.decimals(j)
+		empty := len(t.Rows) > 0 && j > 0 && !c.Main
 		for _, row := range t.Rows {
 			empty = empty && Text(row.Cells[j]) == ""
 		}

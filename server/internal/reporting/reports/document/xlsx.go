@@ -181,7 +181,8 @@ func (b workbook) style(s cellStyle) (id int, err error) {
 		return id, nil
 	}
 	style := &excelize.Style{Font: &excelize.Font{Family: "Calibri", Size: 11, Bold: s.heading}}
-	if style.Alignment = (&excelize.Alignment{WrapText: s.wrapped, Vertical: "top"}); s.format == "@" { // indent text to separate it from a number on its left
+	style.Alignment = (&excelize.Alignment{WrapText: s.wrapped, Vertical: "top"})
+	if s.format == "@" { // indent text to separate it from a number on its left
 		style.Alignment.Horizontal, style.Alignment.Indent = "left", 1
 	}
 	if s.format != "" {

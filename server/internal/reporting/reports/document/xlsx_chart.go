@@ -58,7 +58,8 @@ func (b workbook) charts(charts []Chart) error {
 				Fill: fill,
 			})
 		}
-		drawn, tops = append(drawn, chart), append(tops, top)
+		drawn = append(drawn, chart)
+		tops = append(tops, top)
 	}
 	return b.sheet(t, func() error {
 		for i, chart := range drawn {

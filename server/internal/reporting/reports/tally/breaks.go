@@ -110,7 +110,8 @@ func split(all []reading, changes []Change) (meters [][]reading) {
 		if len(rest) == 0 || rest[0].at != at || rest[0].value != change.New {
 			rest = slices.Insert(slices.Clone(rest), 0, reading{at: at, value: change.New})
 		}
-		meters, all = append(meters, old), rest
+		meters = append(meters, old)
+		all = rest
 	}
 	if len(all) > 0 {
 		meters = append(meters, all)
@@ -136,7 +137,9 @@ func locateChange(all []reading, change Change) (index int, at time.Duration) {
 		nearNotedTime := a.at <= noted+changeSlack && b.at >= noted-changeSlack
 		fitsReadings := a.value <= change.Old && b.value >= change.New
 		if nearNotedTime && fitsReadings && unread < best {
-			index, at, best = i, min(max(noted, a.at), b.at), unread
+			index = i
+			at = min(max(noted, a.at), b.at)
+			best = unread
 		}
 	}
 	return index, at

@@ -134,7 +134,8 @@ func (f *Flow) bookWithin(r *Run) {
 			doubts |= Estimated
 		}
 	default:
-		if amount = r.Sum - r.First.Value; f.Type == IntervalStart {
+		amount = r.Sum - r.First.Value
+		if f.Type == IntervalStart {
 			amount = r.Sum - r.Last.Value
 		}
 		if missing > 0 {

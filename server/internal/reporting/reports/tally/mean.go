@@ -48,13 +48,15 @@ func (m *Means) add(period Period, value, share float64, doubts, ifCut Doubts) {
 	}
 	for i, overlap := range overlaps(m.Steps, period) {
 		sum := &m.sums[i]
-		if sum.Doubts |= doubts; overlap < period.Length() {
+		sum.Doubts |= doubts
+		if overlap < period.Length() {
 			sum.Doubts |= ifCut
 		}
 		if share < 1 {
 			overlap = time.Duration(float64(overlap) * share)
 		}
-		sum.Value, sum.Held = sum.Value+value*overlap.Seconds(), sum.Held+overlap
+		sum.Value = sum.Value + value*overlap.Seconds()
+		sum.Held = sum.Held + overlap
 	}
 }
 

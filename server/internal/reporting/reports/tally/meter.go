@@ -89,7 +89,9 @@ func (m *Meter) add(r reading) {
 	case n > 2 && m.redundant(m.readings[n-2], m.readings[n-1], r):
 		m.readings = m.readings[:n-1]
 	}
-	r.doubts, m.pending, m.heldUntil = m.pending, 0, 0
+	r.doubts = m.pending
+	m.pending = 0
+	m.heldUntil = 0
 	m.readings = append(m.readings, r)
 }
 
@@ -172,10 +174,13 @@ func (c *curve) position(at time.Duration) position {
 	default:
 		a, b := all[before], all[after]
 		rise := b.value - a.value + (b.offset - a.offset)
-		p.reading, p.before, p.after = a, before, after
+		p.reading = a
+		p.before = before
+		p.after = after
 		mayHaveMoved := rise != 0 || c.falling
 		if mayHaveMoved || a.rough || b.rough {
-			p.offset, p.rough = a.offset+rise*float64(at-a.at)/float64(b.at-a.at), true
+			p.offset = a.offset + rise*float64(at-a.at)/float64(b.at-a.at)
+			p.rough = true
 		}
 	}
 	return p
@@ -186,7 +191,8 @@ func (c *curve) usage(step Period) Usage {
 	if len(c.readings) == 0 {
 		return u
 	}
-	start, end := c.position(since1970(step.From)), c.position(since1970(step.Until))
+	start := c.position(since1970(step.From))
+	end := c.position(since1970(step.Until))
 	u.Covered = max(0, min(end.known, since1970(step.Until))-max(start.known, since1970(step.From)))
 	singleReading := u.Covered < u.Length && start.before == end.after && end.known <= end.at+c.near
 	if u.Covered == 0 || singleReading {
@@ -206,7 +212,8 @@ func (c *curve) usage(step Period) Usage {
 			u.guessed = true
 		}
 	}
-	if u.Amount = rounded(end.value-start.value+(end.offset-start.offset), start.value, end.value); !c.falling {
+	u.Amount = rounded(end.value-start.value+(end.offset-start.offset), start.value, end.value)
+	if !c.falling {
 		u.Amount = max(0, u.Amount)
 	}
 	if next := start.before + 1; next < len(c.readings) && c.readings[next].at == start.at && !start.rough {

@@ -29,7 +29,8 @@ func paceOf(all []reading) pace {
 	var rates, rises []float64
 	for i := 1; i < len(all); i++ {
 		if a, b := all[i-1], all[i]; b.value > a.value {
-			rates, rises = append(rates, rate(a, b)), append(rises, b.value-a.value)
+			rates = append(rates, rate(a, b))
+			rises = append(rises, b.value-a.value)
 		}
 	}
 	if len(rates) < 3 {

@@ -59,7 +59,9 @@ func boundary(t time.Time, unit string, moved int) time.Time {
 	case "month":
 		month, day = month+time.Month(moved), 1
 	default:
-		year, month, day = year+moved, time.January, 1
+		year = year + moved
+		month = time.January
+		day = 1
 	}
 	return midnight(year, month, day, t.Location())
 }
@@ -132,7 +134,9 @@ func (p Period) Split(unit string) (steps []Period, err error) {
 		if until.After(p.Until) {
 			until = p.Until
 		}
-		if steps, from = append(steps, Period{from, until}), until; len(steps) > maxSteps {
+		steps = append(steps, Period{from, until})
+		from = until
+		if len(steps) > maxSteps {
 			return nil, model.Errorf(model.KindInvalid, "the period has more than %d steps: use a longer step", maxSteps)
 		}
 	}

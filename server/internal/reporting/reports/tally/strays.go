@@ -40,7 +40,8 @@ func (c *cleaner) dropStrays(all []reading) []reading {
 
 			next := &all[i+count]
 			for _, r := range all[i : i+count] {
-				if next.doubts |= r.doubts; r.value > max(retained[n-1].value, next.value) {
+				next.doubts |= r.doubts
+				if r.value > max(retained[n-1].value, next.value) {
 					next.doubts |= Spike
 				} else {
 					next.doubts |= Dip

@@ -78,7 +78,8 @@ func (u *Usage) Add(other Usage) {
 	u.Amount = u.Amount + other.Amount
 	u.Covered = u.Covered + other.Covered
 	u.Length = u.Length + other.Length
-	u.Doubts, u.guessed = u.Doubts|other.Doubts, u.guessed || other.guessed
+	u.Doubts = u.Doubts | other.Doubts
+	u.guessed = u.guessed || other.guessed
 }
 
 // Status is "complete", or says why the amount is not exact.

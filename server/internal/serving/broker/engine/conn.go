@@ -139,7 +139,9 @@ func (c *conn) reportWill() {
 // reportDelayedWill is called under Server.mu. The application must not be called with that lock
 // held, so the will is reported from a new goroutine.
 func (c *conn) reportDelayedWill() {
-	s, key, done := c.server, c.session.Key, make(chan struct{})
+	s := c.server
+	key := c.session.Key
+	done := make(chan struct{})
 	s.pendingWills[key] = done
 	s.tasks.Go(func() {
 		defer close(done)

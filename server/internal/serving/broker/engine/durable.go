@@ -93,7 +93,8 @@ func (s *Server) writeOnce(stop context.Context, evenIfEmpty bool) bool {
 }
 
 func (s *Server) updateWritable() {
-	if s.state.Unwritable = s.writer.err; s.writer.err == nil {
+	s.state.Unwritable = s.writer.err
+	if s.writer.err == nil {
 		s.state.Unwritable = s.noSpace
 	}
 }

@@ -99,7 +99,8 @@ func (c *conn) relay(p *packet.Publish, result *Result) {
 		m.Expires = time.Now().Add(lifetime)
 	}
 	position, err := state.Publish(m, c.session)
-	if c.needs = max(c.needs, position); err != nil {
+	c.needs = max(c.needs, position)
+	if err != nil {
 		result.Err, result.Final = err, false
 	}
 }

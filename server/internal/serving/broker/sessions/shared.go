@@ -75,7 +75,8 @@ func (s *Session) reassign(d *delivery, canWait bool) bool {
 	if !shared {
 		return false
 	}
-	all, key := s.state.filters.get(filter), groupKey{s.User, name}
+	all := s.state.filters.get(filter)
+	key := groupKey{s.User, name}
 	if all == nil || all.groups[key] == nil {
 		return false
 	}

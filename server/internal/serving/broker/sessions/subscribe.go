@@ -83,7 +83,8 @@ func (s *Session) Unsubscribe(text string) bool {
 	}
 
 	name, filter, _ := packet.SplitShared(text)
-	all, key := s.state.filters.get(filter), groupKey{s.User, name}
+	all := s.state.filters.get(filter)
+	key := groupKey{s.User, name}
 	delete(all.single, sub)
 	if g := all.groups[key]; g != nil {
 		if g.members = slices.DeleteFunc(g.members, func(m *subscription) bool { return m == sub }); len(g.members) == 0 {
@@ -131,7 +132,8 @@ func (s *Session) SetCursor(filter, cursor string) {
 		return
 	}
 	first := sub.cursor == ""
-	if sub.cursor = cursor; s.logSubscription(sub) && first {
+	sub.cursor = cursor
+	if s.logSubscription(sub) && first {
 		s.needs = s.state.Position()
 	}
 }

@@ -120,7 +120,8 @@ func (r *Reader) fields(device model.Path, wanted func(role) bool) []field {
 		}
 		for _, f := range l.fields {
 			foreign := !l.device && f.Name == "address" && !slices.Contains(addressTables, c.Path.Parent().Base())
-			if f.Path = c.Path; wanted(f.role) && !foreign && controller.Sees(r.decider, r.who, c) {
+			f.Path = c.Path
+			if wanted(f.role) && !foreign && controller.Sees(r.decider, r.who, c) {
 				fields = append(fields, f)
 			}
 		}
@@ -179,7 +180,8 @@ func (r *Reader) Match(device model.Path, terms []Term) (matches []*apiv1.Device
 	if !there {
 		return nil, false
 	}
-	path, label := strings.ToLower(device.String()), strings.ToLower(c.Label)
+	path := strings.ToLower(device.String())
+	label := strings.ToLower(c.Label)
 	for i := range terms {
 		term := &terms[i]
 		if term.occursIn(path) || term.occursIn(label) {

@@ -37,7 +37,8 @@ func (r *Reader) MQTTDevices(below model.Path) map[model.Path]*MQTTDevice {
 	})
 	slices.SortFunc(topics, func(a, b tree.Context) int { return a.Path.Compare(b.Path) })
 
-	brokers, owners := make([]model.Path, len(topics)), make([]model.Path, len(topics))
+	brokers := make([]model.Path, len(topics))
+	owners := make([]model.Path, len(topics))
 	grouping := map[model.Path]bool{} // the devices that other topics belong to
 	for i := range topics {
 		brokers[i], owners[i] = r.ownerOf(&topics[i], below)

@@ -103,7 +103,8 @@ func (t *Term) occursIn(text string) bool {
 		if at < 0 {
 			return false
 		}
-		if from += at; !t.subnet.IsSingleIP() || !digitAt(from-1) && !digitAt(from+len(t.text)) {
+		from += at
+		if !t.subnet.IsSingleIP() || !digitAt(from-1) && !digitAt(from+len(t.text)) {
 			return true
 		}
 	}

@@ -228,7 +228,8 @@ func New(cfg Config, settings *Settings) *Archive {
 	cfg.FlushEvery = cmp.Or(cfg.FlushEvery, 10*time.Second)
 	a := &Archive{cfg: cfg, compactWake: make(chan struct{}, 1), disk: make(chan struct{}, 1), series: map[slot]*series{}}
 	a.pulses, a.changes.tick = map[uint64]*pulse{}, 1
-	a.segments.lock, a.segments.minSeries = make(chan struct{}, 1), minSegment
+	a.segments.lock = make(chan struct{}, 1)
+	a.segments.minSeries = minSegment
 	a.segments.failed = map[segment.ID]time.Time{}
 	a.segments.cleanUpDue.Store(true)
 	a.segments.hasObsoleteFiles.Store(true)
@@ -257,7 +258,8 @@ func (a *Archive) Run(ctx context.Context) error {
 	a.report(ctx, a.finish(ctx))
 	a.disk <- struct{}{}
 	defer func() { <-a.disk }()
-	if a.closed = true; a.db != nil {
+	a.closed = true
+	if a.db != nil {
 		a.report(ctx, a.db.Close())
 	}
 	return nil

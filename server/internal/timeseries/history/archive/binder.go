@@ -185,7 +185,8 @@ func (r *recorder) admit() {
 // leaveOut records how many variables of a context exceed MaxSeries. mu is held.
 func (r *recorder) leaveOut(id model.ContextID, left leftOut) {
 	r.status.LeftOut += left.variables - r.leftOut[id].variables
-	if r.status.Full = r.status.LeftOut > 0; left.variables > 0 {
+	r.status.Full = r.status.LeftOut > 0
+	if left.variables > 0 {
 		r.leftOut[id] = left
 	} else {
 		delete(r.leftOut, id)
@@ -253,7 +254,8 @@ func (r *recorder) bind(c *tree.Context) {
 		}
 	}
 
-	b, left := &binding{path: c.Path, slots: c.Slots}, leftOut{path: c.Path}
+	b := &binding{path: c.Path, slots: c.Slots}
+	left := leftOut{path: c.Path}
 	for i := range c.Schema.Variables {
 		var s *series
 		v, slot := &c.Schema.Variables[i], c.Slots.First+tree.Slot(i)
@@ -322,10 +324,12 @@ func (r *recorder) seriesOf(key Key) *series {
 // retire takes a binding out of use. Its slots are still recorded until release.
 func (r *recorder) retire(id model.ContextID, b *binding) {
 	if len(r.retired) == 0 {
-		r.retiredAt, r.former = r.cfg.Tree.Head(), map[model.ContextID]*binding{}
+		r.retiredAt = r.cfg.Tree.Head()
+		r.former = map[model.ContextID]*binding{}
 	}
 	r.bound.Delete(id)
-	r.retired, r.former[id] = append(r.retired, retiredBinding{b, id}), b
+	r.retired = append(r.retired, retiredBinding{b, id})
+	r.former[id] = b
 }
 
 // release drops the retired bindings, and ends the series that no context continues. mu is held.

@@ -18,7 +18,8 @@ func (a *Archive) buffer(s *series, p Point) {
 	}
 	a.shipPoint(s, p)
 	a.markDirty(s)
-	if s.changed = uint32(a.changes.tick); p.Code == codec.MarkThrough {
+	s.changed = uint32(a.changes.tick)
+	if p.Code == codec.MarkThrough {
 		s.through = p.Time
 		return
 	}
@@ -78,8 +79,10 @@ func (a *Archive) repeat(s *series, p Point) bool {
 	case i < len(times) || i > 0 && p.Time < times[i-1]+minBeat: // no beat can be added at this time
 		return false
 	default:
-		if s.pulse.times = append(times, p.Time); !s.pulse.dirty {
-			s.pulse.dirty, a.dirtyPulses = true, append(a.dirtyPulses, s.pulse)
+		s.pulse.times = append(times, p.Time)
+		if !s.pulse.dirty {
+			s.pulse.dirty = true
+			a.dirtyPulses = append(a.dirtyPulses, s.pulse)
 		}
 	}
 	s.trail.Repeat(p.Time - s.until)

@@ -74,7 +74,8 @@ func (a *Archive) claim(r *Reading, head uint64, now int64) (c claimResult, err 
 		s.fence = max(s.fence, other.last.Time, other.fence)
 	}
 
-	if now = s.clock(now); r.Current {
+	now = s.clock(now)
+	if r.Current {
 		if c = a.claimCurrent(s, rule, r, p, head, now); c.late.Time == p.Time {
 			c.late.Claim = r.Claim
 		}
@@ -126,7 +127,8 @@ func (a *Archive) claimCurrent(s *series, rule *Rule, r *Reading, p Point, head 
 		c.late = fill.Reading{Point: p, Until: max(now, end) + 1, Live: true}
 		return c
 	case sameAsPrevious && p.SameAs(s.last):
-		if s.takenUntil, s.source = head, r.Source; s.last.Time <= s.fence { // it was left to a commit, which may have failed
+		s.takenUntil, s.source = head, r.Source
+		if s.last.Time <= s.fence { // it was left to a commit, which may have failed
 			c.late = fill.Reading{Point: s.last, Until: max(now, end) + 1, Live: true}
 		}
 		return c
@@ -201,7 +203,8 @@ func (a *Archive) noteInserted(all []insertion) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, in := range all {
-		s, last := a.inMemory(in.key), in.points[len(in.points)-1]
+		s := a.inMemory(in.key)
+		last := in.points[len(in.points)-1]
 		if s == nil || s.bindings <= 0 {
 			continue
 		}
@@ -243,7 +246,9 @@ func pointsAround(ctx context.Context, v *disk.View, times []Point) (near []Poin
 		}
 		// idle counts the points since the last of the times was passed. After many such points, the
 		// scan stops and starts again at the next time.
-		idle, given, rest := 0, len(times), []Point(nil)
+		idle := 0
+		given := len(times)
+		rest := []Point(nil)
 		err = cmp.Or(err, v.Scan(ctx, from, math.MaxInt64, func(p Point) bool {
 			n := len(near)
 			for ; len(times) > 0 && times[0].Time <= p.Time; times = times[1:] {

@@ -9,7 +9,8 @@ import (
 // new time. Otherwise their last values would seem to hold throughout the skipped time.
 func (r *recorder) handleClockJump() {
 	from, to := r.cfg.LastJump()
-	setBack, now := r.cfg.SetBackFrom().UnixMilli(), r.now()
+	setBack := r.cfg.SetBackFrom().UnixMilli()
+	now := r.now()
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -43,7 +44,8 @@ func (r *recorder) endAll(from, to int64) (ended []*series) {
 
 		end := from
 		if distance(s.last.Time, to) >= distance(s.last.Time, from) {
-			end, ended = max(end, s.last.Time+1), append(ended, s)
+			end = max(end, s.last.Time+1)
+			ended = append(ended, s)
 		}
 		r.buffer(s, Point{Time: end, Code: GapClock})
 	}

@@ -17,7 +17,8 @@ func (a *Archive) Delete(ctx context.Context, key Key, from, until int64) (delet
 
 // deleteRange is Delete on this member alone.
 func (a *Archive) deleteRange(ctx context.Context, key Key, from, until int64) (deleted int, err error) {
-	if from, until = max(from, 1), min(until, codec.EndOfTime); from >= until {
+	from, until = max(from, 1), min(until, codec.EndOfTime)
+	if from >= until {
 		return 0, model.Errorf(model.KindInvalid, "the range to delete must end after it begins")
 	}
 	err = a.withDisk(ctx, true, func() error {

@@ -55,7 +55,8 @@ func (a *Archive) evict(ctx context.Context, tx *disk.Tx, target int64) (left ex
 			a.noteBreach(blocks[i])
 			err = tx.Shorten(ctx, blocks[i].Series, level, blocks[i].Through)
 		}
-		if evicted += len(blocks); err != nil || len(blocks) == 0 {
+		evicted += len(blocks)
+		if err != nil || len(blocks) == 0 {
 			return left, err
 		}
 	}
@@ -64,7 +65,8 @@ func (a *Archive) evict(ctx context.Context, tx *disk.Tx, target int64) (left ex
 // leadingSegments returns the longest prefix of segments that fits in bytes, but at least one segment.
 func leadingSegments(segments []*disk.Segment, bytes int64) []*disk.Segment {
 	for i, g := range segments {
-		if bytes -= g.Size; bytes < 0 && i > 0 {
+		bytes -= g.Size
+		if bytes < 0 && i > 0 {
 			return segments[:i]
 		}
 	}

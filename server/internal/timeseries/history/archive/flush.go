@@ -44,7 +44,8 @@ func (a *Archive) writeJournal(ctx context.Context, final bool) error {
 		list := a.dirty
 		checkpoint := a.checkpointDue
 		alive := a.now()
-		if a.dirty, a.checkpointDue = nil, false; checkpoint {
+		a.dirty, a.checkpointDue = nil, false
+		if checkpoint {
 			list = a.beginCheckpoint(list)
 		}
 		revisions := a.setBack.takeRevisions()
@@ -99,7 +100,8 @@ func (a *Archive) beginCheckpoint(dirty []*series) []*series {
 	list := make([]*series, 0, len(a.series))
 	for _, s := range a.series {
 		// After a failed flush, a series may be dirty without being in the list.
-		if s.dirty = false; s.number != 0 || len(s.buffer) > 0 || s.through != 0 {
+		s.dirty = false
+		if s.number != 0 || len(s.buffer) > 0 || s.through != 0 {
 			list = append(list, s)
 		}
 		if p := s.pulse; p != nil {

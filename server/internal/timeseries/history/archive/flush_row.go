@@ -68,7 +68,8 @@ func (w *rowWriter) nameOf(s *series) journal.Name {
 	}
 
 	// The journal identifies a context by the key of a placeholder variable.
-	if key.Name, key.Type = "v", model.TypeBool; key != w.context {
+	key.Name, key.Type = "v", model.TypeBool
+	if key != w.context {
 		w.context, w.contextText = key, key.Text()
 	}
 	name.Context = w.contextText

@@ -44,7 +44,8 @@ func (a *Archive) Forecast(ctx context.Context) (f plan.Forecast, err error) {
 			if err != nil {
 				return err
 			}
-			if f.Age[level] = f.Age[max(0, level-1)]; oldest.First != 0 {
+			f.Age[level] = f.Age[max(0, level-1)]
+			if oldest.First != 0 {
 				f.Known, f.Age[level] = true, max(f.Age[level], time.Duration(s.now-oldest.First)*time.Millisecond)
 			}
 		}
@@ -83,7 +84,8 @@ func (s *survey) next(ctx context.Context, db *disk.DB, after int64) (id int64, 
 		s.members[c.load]++
 		if s.members[c.load] > surveyAll && !s.busy[id] {
 			// Choose by a hash, because the variables of similar devices recur at fixed distances.
-			if c.weight = surveyStride; uint64(id)*0x9e3779b97f4a7c15>>32%surveyStride != 0 {
+			c.weight = surveyStride
+			if uint64(id)*0x9e3779b97f4a7c15>>32%surveyStride != 0 {
 				return nil
 			}
 		}
@@ -109,6 +111,7 @@ func (s *survey) loadOf(rule *Rule) int {
 			return i
 		}
 	}
-	s.loads, s.members = append(s.loads, plan.Load{Retention: retention}), append(s.members, 0)
+	s.loads = append(s.loads, plan.Load{Retention: retention})
+	s.members = append(s.members, 0)
 	return len(s.loads) - 1
 }

@@ -62,7 +62,8 @@ func (a *Archive) firstBreach(ctx context.Context, add Addition, level int, ownB
 		if level != plan.Samples {
 			wanted = settings.RuleOf(key).RollupRetention
 		}
-		if excess -= bytes; until > now-wanted.Milliseconds() && wanted > 0 {
+		excess -= bytes
+		if until > now-wanted.Milliseconds() && wanted > 0 {
 			victim, retention = key, wanted
 		}
 		return excess <= 0 || retention > 0

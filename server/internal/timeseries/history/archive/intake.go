@@ -79,7 +79,8 @@ func (a *Archive) Take(readings []Reading, publish func() uint64) (commit *Commi
 	}
 	for i := range readings {
 		c, refusal := a.claim(&readings[i], head, now)
-		if err = cmp.Or(err, refusal); c.recorded {
+		err = cmp.Or(err, refusal)
+		if c.recorded {
 			commit, lead = a.openCommit(), max(lead, c.lead)
 		}
 		if c.late.Time != 0 {
@@ -154,7 +155,8 @@ func (a *Archive) storeTaken(ctx context.Context, late map[Key][]fill.Reading) e
 			if err != nil {
 				return err
 			}
-			plans, fresh = append(plans, p), fresh+p.Added
+			plans = append(plans, p)
+			fresh = fresh + p.Added
 			for i := range readings {
 				readings[i].Redelivered = true
 			}

@@ -69,7 +69,8 @@ func (a *Archive) rekey(s *series, key Key) {
 	if a.series[s.slot()] == s {
 		delete(a.series, s.slot())
 	}
-	if s.key, s.named = pack(key), false; s.number != 0 {
+	s.key, s.named = pack(key), false
+	if s.number != 0 {
 		a.markDirty(s)
 	}
 	a.register(s)

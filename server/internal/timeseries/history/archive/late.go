@@ -84,7 +84,8 @@ func (a *Archive) insertBatch(ctx context.Context, additions []Addition) (added 
 		if n := len(stored); n > 0 && stored[n-1].Code == GapDeleted {
 			in.beforeEnd = true // the deleted points may already have been sent to copies and sinks
 		}
-		if all = append(all, in); in.beforeEnd || len(in.units) > 0 {
+		all = append(all, in)
+		if in.beforeEnd || len(in.units) > 0 {
 			revised = append(revised, in.key)
 		}
 	}
@@ -95,7 +96,8 @@ func (a *Archive) insertBatch(ctx context.Context, additions []Addition) (added 
 	err = a.write(ctx, a.db, func(ctx context.Context, tx *disk.Tx) error {
 		for i := range all {
 			n, err := a.insertOne(ctx, tx, &all[i])
-			if added += n; err != nil {
+			added += n
+			if err != nil {
 				return err
 			}
 		}

@@ -74,7 +74,8 @@ func (a *Archive) fillingFor(ctx context.Context, v *disk.View, times []Point) (
 func (a *Archive) executePlans(ctx context.Context, plans []latePlan) (done Imported, err error) {
 	var additions []Addition
 	for _, p := range plans {
-		if additions = append(additions, p.filled); p.Replaced > 0 {
+		additions = append(additions, p.filled)
+		if p.Replaced > 0 {
 			additions = append(additions, p.corrected)
 		}
 		done.Conflicting += p.Conflicting

@@ -97,7 +97,8 @@ func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Resul
 	}
 	scratch.buffered = v.Buffered
 	a.describe(v, r, result)
-	if result.Recording = v.Recording; r.Step != 0 {
+	result.Recording = v.Recording
+	if r.Step != 0 {
 		err = v.Buckets(ctx, r, now, result)
 	} else if _, err = v.Reach(ctx, now, result); err == nil {
 		result.Points, r.Steps = scratch.found[:0], a.stepsOf(v, r)
@@ -168,7 +169,8 @@ func (a *Archive) view(ctx context.Context, key Key) (v disk.View, err error) {
 func (a *Archive) initView(v *disk.View, db *disk.DB, key Key) (isStoring bool) {
 	*v = disk.View{DB: db, Asked: key, Typ: key.Type, Recording: key.Via == disk.ViaReceiver, Full: a.status.Full, Expected: a.expected}
 	if other := a.retyped(key); other != nil {
-		v.Retyped, isStoring = other.snapshot(), other.transit == transitStoring
+		v.Retyped = other.snapshot()
+		isStoring = other.transit == transitStoring
 	}
 	s := a.inMemory(key)
 	if s == nil {

@@ -236,7 +236,8 @@ func (r *recorder) record(s *series, p Point, source model.Time, published int64
 		if s.rule.Interval > 0 && p.Time-s.last.Time < s.rule.Interval.Milliseconds() {
 			s.withhold(p)
 			if !s.waiting {
-				s.waiting, r.withholding = true, append(r.withholding, s)
+				s.waiting = true
+				r.withholding = append(r.withholding, s)
 			}
 			return
 		}

@@ -40,7 +40,8 @@ func (a *Archive) recoverFrom(ctx context.Context, db *disk.DB, continues bool) 
 		return err
 	}
 
-	parts, locator := replay.Series(), disk.Locator{Tree: a.cfg.Tree}
+	parts := replay.Series()
+	locator := disk.Locator{Tree: a.cfg.Tree}
 	found := make([]*series, 0, len(parts))
 	for i, p := range parts {
 		parts[i] = nil // free it early: on a large node the parts take as much memory as their series
@@ -116,7 +117,8 @@ func (a *Archive) install(found []*series, pulses map[uint64][]int64, open []ope
 		a.pulses[id] = &pulse{id: id, times: times, journaled: len(times)}
 	}
 	for _, s := range found {
-		if a.buffered += len(s.buffer); s.pulse != nil {
+		a.buffered += len(s.buffer)
+		if s.pulse != nil {
 			s.pulse = a.pulseOf(s.pulse.id)
 		}
 		a.register(s)
@@ -156,7 +158,8 @@ func (a *Archive) install(found []*series, pulses map[uint64][]int64, open []ope
 		if s.last.Time-now >= maxAhead {
 			newest = max(newest, s.last.Time)
 		}
-		if s.last, s.reserved = (Point{}), s.reserved || sampled; s.reserved {
+		s.last, s.reserved = (Point{}), s.reserved || sampled
+		if s.reserved {
 			a.reserved++
 		}
 	}

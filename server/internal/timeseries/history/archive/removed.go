@@ -56,7 +56,8 @@ func (a *Archive) Settled() uint64 {
 // change of the tree, and visiting all series in memory would stop the recorder each time. mu is held.
 func (a *Archive) noteUnbound(s *series) {
 	if !s.inUnbound {
-		s.inUnbound, a.unbound = true, append(a.unbound, s)
+		s.inUnbound = true
+		a.unbound = append(a.unbound, s)
 	}
 }
 

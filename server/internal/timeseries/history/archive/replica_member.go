@@ -88,7 +88,8 @@ func (m member) Store(ctx context.Context, parts []ship.Part, current bool) (err
 				continue
 			case m.cfg.Role == ship.Leader:
 				points := slices.DeleteFunc(add.Points, func(p Point) bool { return p.Code == codec.MarkUnit })
-				inserted, add.Points = append(inserted, Addition{Key: &key, Points: points}), nil
+				inserted = append(inserted, Addition{Key: &key, Points: points})
+				add.Points = nil
 			}
 			if len(add.Points) > 0 || add.Through != 0 {
 				appended = append(appended, add)
@@ -230,7 +231,8 @@ func (m member) Scan(ctx context.Context, part *ship.Swept, from, until int64, l
 				return next == 0
 			})
 			add := (&Addition{Key: &key, Points: points}).widened()
-			if part.Key, part.Points = add.Key.Text(), convert[ship.Point](add.Points); err == nil {
+			part.Key, part.Points = add.Key.Text(), convert[ship.Point](add.Points)
+			if err == nil {
 				part.Corrections, err = v.Corrections(ctx, from, cmp.Or(next, until))
 			}
 			return err

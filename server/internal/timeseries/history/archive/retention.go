@@ -27,7 +27,8 @@ func (a *Archive) expire(ctx context.Context, settings *Settings) error {
 	}
 	took := time.Since(began)
 	a.budgetState.mu.Lock()
-	if a.budgetState.swept = settings; took > 10*time.Second { // sweeps take at most 1 % of the time
+	a.budgetState.swept = settings
+	if took > 10*time.Second { // sweeps take at most 1 % of the time
 		a.budgetState.nextSweep = time.Now().Add(100 * took)
 	}
 	a.budgetState.mu.Unlock()
@@ -120,7 +121,8 @@ func (s *sweep) next(ctx context.Context, tx *disk.Tx) (more bool, err error) {
 			err = s.expireSeries(ctx, tx, f.id, true)
 		}
 	}
-	if s.after = id; err == nil && !more {
+	s.after = id
+	if err == nil && !more {
 		_, err = tx.ExecContext(ctx, "DELETE FROM cursors WHERE time < ?", s.cutoff(forgetCursorsAfter))
 	}
 	return more, err
@@ -158,7 +160,8 @@ func (s *sweep) expireSeries(ctx context.Context, tx *disk.Tx, id int64, mayWait
 	if rule.Retention+rule.RollupRetention == 0 {
 		return nil
 	}
-	samples, rollups := s.cutOf(rule.Retention), s.cutOf(rule.RollupRetention)
+	samples := s.cutOf(rule.Retention)
+	rollups := s.cutOf(rule.RollupRetention)
 
 	due, err := tx.DB.Due(ctx, &row, disk.LevelSamples, samples)
 	if err == nil && due != 0 && mayWait {

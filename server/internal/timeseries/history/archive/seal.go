@@ -64,7 +64,8 @@ func (a *Archive) seal(ctx context.Context, list []*series) (rest []*series, err
 			if err != nil {
 				return err
 			}
-			all, rest = all[n:], append(rest, left...)
+			all = all[n:]
+			rest = append(rest, left...)
 		}
 		return nil
 	})
@@ -184,7 +185,8 @@ func (a *Archive) writeSealed(ctx context.Context, all []sealedBuffer) error {
 				return err
 			}
 			if appendix, ok := f.AddSamples(row, b.key.Type, points, b.Through); ok {
-				appendices, written = append(appendices, appendix), append(written, b)
+				appendices = append(appendices, appendix)
+				written = append(written, b)
 			}
 			return nil
 		})

@@ -84,7 +84,8 @@ func (a *Archive) joinSegments(ctx context.Context) error {
 		return err
 	}
 
-	files, damaged := make([]plan.File, len(all)), a.opened.Load().Damaged()
+	files := make([]plan.File, len(all))
+	damaged := a.opened.Load().Damaged()
 	for i, g := range all {
 		isSuspect := !damaged[g.ID].IsZero() || !a.segments.failed[g.ID].IsZero()
 		files[i] = plan.File{

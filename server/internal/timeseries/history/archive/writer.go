@@ -75,7 +75,9 @@ func (a *Archive) maintain(ctx context.Context) {
 		if expire {
 			// Also after an error, since deleting may be what frees the space to write.
 			err = errors.Join(err, a.expire(ctx, settings))
-			expired, swept, first = time.Now(), settings, false
+			expired = time.Now()
+			swept = settings
+			first = false
 		}
 		cleanUpErr := a.cleanUpSegments(ctx, cleanUpFor)
 		evictErr := a.enforceBudget(ctx)
@@ -89,7 +91,8 @@ func (a *Archive) maintain(ctx context.Context) {
 		a.report(ctx, err)
 		a.logDamage(damageLogged)
 		damageLogged = time.Now()
-		if wake = a.compactWake; err != nil {
+		wake = a.compactWake
+		if err != nil {
 			wake = nil // retry only on the ticker
 		}
 	}
@@ -211,10 +214,12 @@ func (a *Archive) chooseBuffers() (chosen []*series) {
 			s.rule != nil && s.rule.Retention > 0 && now-int64(first) > s.rule.Retention.Milliseconds():
 			chosen = append(chosen, s)
 		default:
-			others, left = append(others, s), left+len(s.buffer)
+			others = append(others, s)
+			left = left + len(s.buffer)
 		}
 	}
-	if a.changes.compacted = a.changes.advance(now); left > a.settings.Load().compactLimit()/2 {
+	a.changes.compacted = a.changes.advance(now)
+	if left > a.settings.Load().compactLimit()/2 {
 		return append(chosen, others...)
 	}
 	return chosen
@@ -258,7 +263,8 @@ func (a *Archive) compactSome(ctx context.Context, list []*series) (n int, err e
 			a.endRun(s)
 			group = append(group, takenBuffer{s, s.key.unpack(), s.snapshot()})
 			size += len(s.buffer)
-			if s.transit = transitStoring; s.number != 0 {
+			s.transit = transitStoring
+			if s.number != 0 {
 				cleared.Add(&journal.Part{Number: s.number, Cleared: true, Placed: s.admitted()})
 			}
 		}
@@ -276,7 +282,8 @@ func (a *Archive) compactSome(ctx context.Context, list []*series) (n int, err e
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, b := range slices.Concat(groups...) {
-		if b.series.transit = transitNone; err == nil {
+		b.series.transit = transitNone
+		if err == nil {
 			a.dropStored(b.series, b.Snapshot)
 		}
 	}
@@ -304,7 +311,8 @@ func (a *Archive) mergeBuffers(ctx context.Context, tx *disk.Tx, groups [][]take
 		for _, b := range group {
 			decoded, units, err := b.Decode(points[:0], b.key.Type, 0)
 			key, through = b.key, max(through, b.Through)
-			if points = decoded; err == nil {
+			points = decoded
+			if err == nil {
 				err = a.mergeBuffer(ctx, tx, key, points, through)
 			}
 			if err != nil {
@@ -327,8 +335,10 @@ func (a *Archive) mergeBuffers(ctx context.Context, tx *disk.Tx, groups [][]take
 func (a *Archive) dropStored(s *series, stored disk.Snapshot) {
 	n := len(stored.Buffer)
 	s.buffer = append([]byte(nil), s.buffer[n:]...)
-	s.journaled, s.repeatOffset = max(0, s.journaled-int32(n)), max(0, s.repeatOffset-int32(n))
-	if a.buffered -= n; s.through == stored.Through {
+	s.journaled = max(0, s.journaled-int32(n))
+	s.repeatOffset = max(0, s.repeatOffset-int32(n))
+	a.buffered -= n
+	if s.through == stored.Through {
 		s.through = 0
 	}
 	if len(s.buffer) == 0 {

@@ -25,7 +25,8 @@ func newPacker() (*zstd.Encoder, error) {
 
 // setPoints stores all points of a log.
 func (s *storedLog) setPoints(l *log, packer *zstd.Encoder) {
-	if s.Data = l.data; len(l.data) < minPackedSize {
+	s.Data = l.data
+	if len(l.data) < minPackedSize {
 		return
 	}
 

@@ -82,7 +82,8 @@ func (c *Copy) load() error {
 		return err
 	}
 	end := len(data) - crc32.Size
-	if c.file.size = len(data); end < 0 || crc32.ChecksumIEEE(data[:end]) != binary.BigEndian.Uint32(data[end:]) {
+	c.file.size = len(data)
+	if end < 0 || crc32.ChecksumIEEE(data[:end]) != binary.BigEndian.Uint32(data[end:]) {
 		return model.Errorf(model.KindCorrupt, "its checksum is wrong")
 	}
 	in := gob.NewDecoder(bytes.NewReader(data[:end]))

@@ -133,7 +133,8 @@ func (l *log) decode() [][]archive.Point {
 			p.Code = uint16(unsigned())
 		}
 		now += signed()
-		if p.Time = now; l.schema.Variables[head>>1].Type == model.TypeFloat64 {
+		p.Time = now
+		if l.schema.Variables[head>>1].Type == model.TypeFloat64 {
 			p.Bits ^= bits.ReverseBytes64(unsigned())
 		} else {
 			p.Bits += uint64(signed())

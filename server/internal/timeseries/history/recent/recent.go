@@ -134,7 +134,8 @@ func (c *Copy) Look(ctx context.Context) {
 		c.sweep(aged)
 		c.swept = now
 	}
-	if c.file.polled = now.UnixMilli(); c.file.due(now) {
+	c.file.polled = now.UnixMilli()
+	if c.file.due(now) {
 		c.save(now)
 	}
 }
@@ -217,7 +218,8 @@ func (c *Copy) logOf(mounted *tree.Context) (l *log, fits bool) {
 
 func (c *Copy) drop(path model.Path) {
 	l := c.logs[path]
-	c.fixed, c.variables = c.fixed-fixedSize(l.schema), c.variables-int64(len(l.last))
+	c.fixed = c.fixed - fixedSize(l.schema)
+	c.variables = c.variables - int64(len(l.last))
 	c.file.outdated = c.file.outdated || l.stored
 	delete(c.logs, path)
 }
@@ -244,7 +246,8 @@ func (c *Copy) sweep(now int64) {
 		}
 		l.fit(c.shareOf(l), now)
 	}
-	if c.sweptAt = head; c.position == 0 {
+	c.sweptAt = head
+	if c.position == 0 {
 		c.leftOut = 0
 	}
 	for path, list := range c.outages {
@@ -357,7 +360,8 @@ func insertOutage(points []archive.Point, o outage) []archive.Point {
 	if n < len(points) && points[n].Time <= added[0].Time || o.until <= added[0].Time {
 		return points
 	}
-	if held.Time = o.until; n == len(points) || points[n].Time > o.until {
+	held.Time = o.until
+	if n == len(points) || points[n].Time > o.until {
 		added = append(added, held)
 	}
 	return slices.Insert(points, n, added...)

@@ -136,7 +136,8 @@ func (m *Member) exchange(ctx context.Context, x *exchange) {
 		others, listed := m.peers.Others(), map[string]bool{}
 		x.replica.SetMembers(recorders(others))
 		for _, other := range others {
-			if listed[other.Key] = true; pullers[other.Key] == nil {
+			listed[other.Key] = true
+			if pullers[other.Key] == nil {
 				pulling, stop := context.WithCancel(ctx)
 				pullers[other.Key] = stop
 				x.work.Go(func() { x.pull(pulling, other.Key) })

@@ -97,7 +97,8 @@ func (c *copier) amend(ctx context.Context, pages []page) error {
 		if err != nil {
 			return err
 		}
-		if additions = append(additions, before...); len(points) == 0 {
+		additions = append(additions, before...)
+		if len(points) == 0 {
 			continue
 		}
 		if !points[len(points)-1].IsGap() && p.through != p.tail.Time+1 {

@@ -151,10 +151,12 @@ func (f *Feed) take(ctx context.Context, pages []page) error {
 			continue
 		}
 		run := f.runOf(p.trackedSeries, p.outgoing())
-		if run.Expired = expired; expired != 0 {
+		run.Expired = expired
+		if expired != 0 {
 			run.Points = p.points
 		}
-		runs, series = append(runs, run), append(series, p.trackedSeries)
+		runs = append(runs, run)
+		series = append(series, p.trackedSeries)
 	}
 
 	if err := f.send(ctx, runs, series); err != nil {
@@ -182,13 +184,15 @@ func (f *Feed) amend(ctx context.Context, pages []page) error {
 		n, _ := slices.BinarySearchFunc(p.points, f.positions.mark(until), func(p archive.Point, t int64) int { return cmp.Compare(p.Time, t) })
 		replacing := f.runOf(p.trackedSeries, p.points[:n])
 		replacing.Revision = f.positions.mark(number)
-		runs, series = append(runs, replacing, f.runOf(p.trackedSeries, p.points[n:])), append(series, p.trackedSeries)
+		runs = append(runs, replacing, f.runOf(p.trackedSeries, p.points[n:]))
+		series = append(series, p.trackedSeries)
 	}
 	return f.send(ctx, runs, series)
 }
 
 func (f *Feed) erase(ctx context.Context, ranges []*lateRange) error {
-	runs, series := make([]Run, len(ranges)), make([]*trackedSeries, len(ranges))
+	runs := make([]Run, len(ranges))
+	series := make([]*trackedSeries, len(ranges))
 	for i, r := range ranges {
 		runs[i], series[i] = f.runOf(r.trackedSeries, nil), r.trackedSeries
 		runs[i].Deleted.From = r.from

@@ -184,7 +184,8 @@ func (f *Job) Round(ctx context.Context) (Progress, error) {
 func (f *Job) progress(began time.Time) Progress {
 	p, unrecorded := Progress{Series: f.count, Complete: began}, 0
 	for _, src := range f.sources {
-		if p.More = p.More || src.inPass || src.more; src.complete.Before(p.Complete) {
+		p.More = p.More || src.inPass || src.more
+		if src.complete.Before(p.Complete) {
 			p.Complete = src.complete
 		}
 		if !src.withheld.IsZero() && src.withheld.Before(p.Complete) {
@@ -213,7 +214,9 @@ func (f *Job) progress(began time.Time) Progress {
 	if unrecorded > 0 {
 		reasons = append(reasons, fmt.Sprintf("%d variables are not recorded: raise max_series of /history/storage at their owner", unrecorded))
 	}
-	if p.Incomplete, p.LeftOut = strings.Join(reasons, "; "), f.overflow+unrecorded; p.LeftOut > 0 {
+	p.Incomplete = strings.Join(reasons, "; ")
+	p.LeftOut = f.overflow + unrecorded
+	if p.LeftOut > 0 {
 		p.Complete = time.Time{}
 	}
 	return p
@@ -245,9 +248,11 @@ func (f *Job) advance(ctx context.Context, src *source, pace *pacer, deadline ti
 		}
 	}
 	if src.damaged {
-		failure, src.damaged = cmp.Or(failure, failedStorage), false
+		failure = cmp.Or(failure, failedStorage)
+		src.damaged = false
 	}
-	if src.inPass, src.queue = false, nil; failure != "" {
+	src.inPass, src.queue = false, nil
+	if failure != "" {
 		src.more = false
 		f.mu.Lock()
 		f.missing[src.owner.Name+" ("+failure+")"] = true
@@ -272,18 +277,22 @@ func (f *Job) readNew(ctx context.Context, src *source, pace *pacer) (failure st
 	var from []int64
 	for ; len(src.queue) > 0 && len(part) < src.requestWidth(pace); src.queue = src.queue[1:] {
 		if s := src.queue[0]; s.context != nil && s.from < until {
-			part, from = append(part, s), append(from, s.from)
+			part = append(part, s)
+			from = append(from, s.from)
 		}
 	}
 
-	answers, copied := f.fetchPart(ctx, src, pace, part, from, until), int64(math.MaxInt64)
+	answers := f.fetchPart(ctx, src, pace, part, from, until)
+	copied := int64(math.MaxInt64)
 	if len(part) > 0 && !part[0].context.base.IsCopy() {
 		copied = f.CopiedUntil()
 	}
 	var pages []page
 	var done []*trackedSeries
 	for i := range answers {
-		s, answer, withheld := part[i], &answers[i], false
+		s := part[i]
+		answer := &answers[i]
+		withheld := false
 		switch {
 		case answer.Failure == notFound: // it stays pending until the tree shows whether it was removed
 			continue
@@ -296,7 +305,8 @@ func (f *Job) readNew(ctx context.Context, src *source, pace *pacer) (failure st
 		case answer.Next != s.from: // otherwise earlier series used up the request's limit
 			withheld = src.withhold(answer, copied)
 			pages = append(pages, pageOf(s, answer, now))
-			if s.unrecorded = answer.Unrecorded; !src.reportsChanges {
+			s.unrecorded = answer.Unrecorded
+			if !src.reportsChanges {
 				pages[len(pages)-1].samplesFrom = -1
 			}
 		}
@@ -332,7 +342,8 @@ func (src *source) withhold(answer *Answer, after int64) bool {
 	if n < 0 {
 		return false
 	}
-	if answer.Points, answer.Next = answer.Points[:n], 0; src.withheld.IsZero() {
+	answer.Points, answer.Next = answer.Points[:n], 0
+	if src.withheld.IsZero() {
 		src.withheld = time.UnixMilli(after)
 	}
 	return true
@@ -355,7 +366,8 @@ func (f *Job) fetchPart(ctx context.Context, src *source, pace *pacer, part []*t
 	began := time.Now()
 	answers := f.Fetch(ctx, src.point, keys, from, archive.Range{Until: until, Limit: min(pace.limit, f.pageLimit)})
 	pause := pace.adapt(time.Since(began))
-	pace.next, src.width = time.Now().Add(pause), maxAddresses
+	pace.next = time.Now().Add(pause)
+	src.width = maxAddresses
 	for i := range answers {
 		if answers[i].Next == from[i] {
 			src.width = 2 * i

@@ -38,7 +38,8 @@ func (f *Job) beginPass(ctx context.Context, src *source) (failure string) {
 	if failure != "" {
 		return failure
 	}
-	if src.reportsChanges, src.more = changed != nil, false; src.reportsChanges {
+	src.reportsChanges, src.more = changed != nil, false
+	if src.reportsChanges {
 		f.queueChanges(src, changed)
 	}
 	src.inPass = true
@@ -64,14 +65,16 @@ func (f *Job) rewind(src *source) {
 	if f.Store == nil {
 		return
 	}
-	corrected, ahead := f.Store.ClockCorrected(), src.began.Add(2*time.Minute).UnixMilli()
+	corrected := f.Store.ClockCorrected()
+	ahead := src.began.Add(2 * time.Minute).UnixMilli()
 	if corrected.IsZero() {
 		return
 	}
 	for _, c := range src.contexts {
 		for _, s := range c.series {
 			if s.from > ahead {
-				s.from, s.pending = corrected.Add(-clockDetectionDelay).UnixMilli(), true
+				s.from = corrected.Add(-clockDetectionDelay).UnixMilli()
+				s.pending = true
 				f.positions.lower(s.identity(), s.from-1)
 			}
 		}
@@ -102,7 +105,8 @@ func (f *Job) changesOf(ctx context.Context, src *source) (all *Changes, failure
 		if changes == nil {
 			return nil, failure
 		}
-		if scopes = append(scopes, changes.Scope); all == nil {
+		scopes = append(scopes, changes.Scope)
+		if all == nil {
 			all = changes
 			continue
 		}
@@ -110,7 +114,8 @@ func (f *Job) changesOf(ctx context.Context, src *source) (all *Changes, failure
 		all.All = all.All || changes.All || changes.Epoch != all.Epoch
 		all.More = all.More || changes.More
 		all.Revision = min(all.Revision, changes.Revision)
-		all.Contexts, all.Revisions = append(all.Contexts, changes.Contexts...), append(all.Revisions, changes.Revisions...)
+		all.Contexts = append(all.Contexts, changes.Contexts...)
+		all.Revisions = append(all.Revisions, changes.Revisions...)
 	}
 	return all, ""
 }
@@ -131,7 +136,8 @@ func (f *Job) queueChanges(src *source, changed *Changes) {
 	}
 
 	src.query.Epoch, src.query.Position = changed.Epoch, changed.Position
-	if src.more = changed.More; len(src.ranges) >= MaxRevisions {
+	src.more = changed.More
+	if len(src.ranges) >= MaxRevisions {
 		src.more = true // the ranges of earlier passes have to be transferred first
 		return
 	}
@@ -229,7 +235,8 @@ func (r *lateRange) pageOf(answer *Answer) page {
 	endsWithSample := len(p.points) > 0 && !p.points[len(p.points)-1].IsGap()
 	gapFollows := next.IsGap() && next.Time >= r.until && next.Time < r.trackedSeries.from
 	if endsWithSample && gapFollows {
-		if r.until = next.Time + 1; next.Time != answer.Next {
+		r.until = next.Time + 1
+		if next.Time != answer.Next {
 			p.points = append(p.points, next)
 		}
 	}

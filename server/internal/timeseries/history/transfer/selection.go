@@ -186,7 +186,8 @@ func (f *Job) choose(rules any, onlyKnown bool) (found []*trackedContext, added 
 		next := trackedContext{base: archive.KeyOf(c, &c.Schema.Variables[0]), allSelected: true, firstVia: f.FirstVia(c)}
 		for i := range c.Schema.Variables {
 			key := next.base
-			key.Name, key.Type = c.Schema.Variables[i].Name, c.Schema.Variables[i].Type
+			key.Name = c.Schema.Variables[i].Name
+			key.Type = c.Schema.Variables[i].Type
 			if !archive.Recordable(key.Type) || !f.Matches(key.Address) || !f.sink.wants(key) {
 				continue
 			}
@@ -202,11 +203,13 @@ func (f *Job) choose(rules any, onlyKnown bool) (found []*trackedContext, added 
 				overflow, next.allSelected = overflow+1, false
 				continue
 			}
-			s.index, next.series = int32(i), append(next.series, s)
+			s.index = int32(i)
+			next.series = append(next.series, s)
 		}
 		if len(next.series) > 0 {
 			tracked := new(next)
-			tracked.Context, found = *c, append(found, tracked)
+			tracked.Context = *c
+			found = append(found, tracked)
 			for _, s := range tracked.series {
 				s.context = tracked
 			}

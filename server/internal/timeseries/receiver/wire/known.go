@@ -33,7 +33,8 @@ func (k *Known) learn(keys map[string]knownSeries) {
 	defer k.mu.Unlock()
 	for encoded, s := range keys {
 		const overhead = 64
-		if k.bytes += len(encoded) + len(s.key) + overhead; k.keys == nil || k.bytes > maxKnownBytes {
+		k.bytes += len(encoded) + len(s.key) + overhead
+		if k.keys == nil || k.bytes > maxKnownBytes {
 			k.keys, k.bytes = map[string]knownSeries{}, 0
 		}
 		k.keys[encoded] = s

@@ -49,7 +49,8 @@ func DecodeOTLPAs(body []byte, isJSON bool, options Options) (*Batch, error) {
 	var request metrics.MetricsData
 	left := maxMessages
 	if isJSON {
-		if left -= bytes.Count(body, []byte("{")); left >= 0 {
+		left -= bytes.Count(body, []byte("{"))
+		if left >= 0 {
 			if err := (protojson.UnmarshalOptions{DiscardUnknown: true, RecursionLimit: maxDepth}).Unmarshal(body, &request); err != nil {
 				return nil, model.Errorf(model.KindInvalid, "the body is not OTLP metrics in JSON: %.200s", err.Error())
 			}
@@ -113,7 +114,8 @@ func Ending(at int64) Sample { return Sample{at, math.Float64frombits(value.Stal
 // name.
 func (b *Batch) pointAdder(m *metrics.Metric, p dataPoint, shared *origin) func(suffix string, v float64, extra ...Label) {
 	standard := shared.metric != nil
-	own, naming := pointLabels(p.GetAttributes(), standard), shared.naming(m, p)
+	own := pointLabels(p.GetAttributes(), standard)
+	naming := shared.naming(m, p)
 	shared.resource.noteTimes(m, p)
 	return func(suffix string, v float64, extra ...Label) {
 		if b.full() {
@@ -122,7 +124,8 @@ func (b *Batch) pointAdder(m *metrics.Metric, p dataPoint, shared *origin) func(
 		if hasNoValue(p) {
 			v = math.Float64frombits(value.StaleNaN)
 		}
-		name, unit := suffixed(m.GetName(), suffix), m.GetUnit()
+		name := suffixed(m.GetName(), suffix)
+		unit := m.GetUnit()
 		counts := suffix == "_count" || suffix == buckets.Suffix || suffix == buckets.Stored
 		if counts || unit == "1" || len(unit) > maxUnitBytes {
 			unit = ""

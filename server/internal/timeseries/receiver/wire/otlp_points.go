@@ -113,7 +113,8 @@ func (b *Batch) addExplicit(add adder, p *metrics.HistogramDataPoint, isDelta bo
 }
 
 func (b *Batch) addExponential(add adder, p *metrics.ExponentialHistogramDataPoint, isDelta bool) {
-	if b.sentBuckets += len(p.GetNegative().GetBucketCounts()) + len(p.GetPositive().GetBucketCounts()); b.full() {
+	b.sentBuckets += len(p.GetNegative().GetBucketCounts()) + len(p.GetPositive().GetBucketCounts())
+	if b.full() {
 		return
 	}
 	side := func(sent *metrics.ExponentialHistogramDataPoint_Buckets) (side buckets.Side) {

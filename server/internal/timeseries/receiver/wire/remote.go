@@ -60,7 +60,8 @@ func (k *Known) DecodeRemoteWrite(compressed []byte, options Options) (*Batch, e
 	expected := min(len(request)/usualBytes, usualSeries)
 	b := &Batch{Series: make([]Series, 0, expected), restriction: options.Restriction}
 	labels := make([]Label, 0, maxLabels+1)
-	samples, learned := make([]Sample, 0, expected), map[string]knownSeries{}
+	samples := make([]Sample, 0, expected)
+	learned := map[string]knownSeries{}
 	k.mu.RLock()
 	valid := visitFields(request, func(field protowire.Number, series []byte, _ uint64) bool {
 		if field == 3 {

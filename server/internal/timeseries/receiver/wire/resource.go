@@ -138,7 +138,8 @@ func fitsLimits(name string, lists ...[]Label) bool {
 			if l.Value == "" {
 				continue
 			}
-			if count, size = count+1, size+len(l.Name)+len(l.Value)+2; count > maxLabels || size > maxLabelBytes {
+			count, size = count+1, size+len(l.Name)+len(l.Value)+2
+			if count > maxLabels || size > maxLabelBytes {
 				return false
 			}
 		}
@@ -172,7 +173,8 @@ func shorten(labels []Label, count, size int) (included []Label) {
 	for _, l := range labels {
 		l.Value = shortened(l.Value)
 		if needed := len(l.Name) + len(l.Value) + 2; len(included) < count && needed <= size {
-			included, size = append(included, l), size-needed
+			included = append(included, l)
+			size = size - needed
 		} else {
 			omitted = append(omitted, l)
 		}

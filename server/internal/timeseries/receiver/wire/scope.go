@@ -47,7 +47,8 @@ func (b *Batch) addResource(sent *metrics.ResourceMetrics, standard bool) {
 
 	for i, scope := range sent.GetScopeMetrics() {
 		o := &origins[i]
-		if o.distinct = o.scope[:1]; repeated[o.scope[0].Value] {
+		o.distinct = o.scope[:1]
+		if repeated[o.scope[0].Value] {
 			o.distinct = o.scope
 		}
 		o.spelling = hashOf(o.distinguishingLabels(standard))

@@ -72,7 +72,8 @@ func keyOf(name string, labels []Label, metricName, labelName func(string) strin
 		if l.Name = labelName(l.Name); l.Name == "__name__" {
 			l.Name = "exported_" + l.Name
 		}
-		if size += len(l.Name) + len(l.Value) + 2; size > maxLabelBytes || i == maxLabels {
+		size += len(l.Name) + len(l.Value) + 2
+		if size > maxLabelBytes || i == maxLabels {
 			return "", fmt.Errorf("%q has more than %d labels or %d bytes of them", name, maxLabels, maxLabelBytes)
 		}
 		if !utf8.ValidString(l.Value) {
@@ -208,7 +209,8 @@ func (b *Batch) add(name, unit string, labels []Label, samples []Sample) {
 }
 
 func (b *Batch) addNamed(name, unit string, labels []Label, samples []Sample, naming *Naming) {
-	if b.samples += len(samples); len(samples) == 0 || b.full() {
+	b.samples += len(samples)
+	if len(samples) == 0 || b.full() {
 		return
 	}
 	key, folded, err := KeysOf(name, labels)

@@ -22,7 +22,9 @@ func (x *exchange) source(name string) string {
 // detectRestore detects that an incident has lost entries, because its node was restored from a
 // backup. The ticket is then the newer of the two, so all of it is reported again.
 func (x *exchange) detectRestore() {
-	t, latest, intact := x.t, model.Time(0), x.t.Latest == 0
+	t := x.t
+	latest := model.Time(0)
+	intact := x.t.Latest == 0
 	for _, e := range x.detail.GetTimeline() {
 		if arrived := timeOf(e.GetArrived()); e.GetIncident() == x.in.GetId() {
 			latest = max(latest, arrived)

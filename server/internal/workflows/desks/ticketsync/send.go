@@ -152,7 +152,8 @@ func (x *exchange) sendState(ctx context.Context) error {
 	var err error
 	switch done := t.DeskState == stateResolved; {
 	case done && state != stateResolved:
-		if err = x.reopen(ctx, state); t.ID == "" {
+		err = x.reopen(ctx, state)
+		if t.ID == "" {
 			return err
 		}
 	case !x.editable():

@@ -55,7 +55,8 @@ func newSnapshot(all []*Stored, folders []model.Path) *Snapshot {
 // are random, so only a faulty or hostile node repeats one. That node must not get the notes that
 // are meant for the other incident.
 func renameDuplicates(all []*Stored) {
-	first, contested := make(map[string]*Stored, len(all)), map[string]bool{}
+	first := make(map[string]*Stored, len(all))
+	contested := map[string]bool{}
 	for _, in := range all {
 		if other := first[in.ID]; other == nil {
 			first[in.ID] = in

@@ -110,7 +110,8 @@ func (k *Keeper) Acknowledge(ctx context.Context, in *index.Stored, by string) e
 // expire removes resolved incidents after the retention. An incident with an open alert stays, or a
 // policy would open another incident for that alert.
 func (k *Keeper) expire(ctx context.Context, open Alerts) error {
-	all, cutoff := k.Index.Snapshot(), model.TimeOf(k.Cutoff(k.Retention()))
+	all := k.Index.Snapshot()
+	cutoff := model.TimeOf(k.Cutoff(k.Retention()))
 	for _, s := range all.Own {
 		if s.State != timeline.Resolved || s.Updated >= cutoff {
 			continue

@@ -28,7 +28,9 @@ func (in *Incident) hasPagingAlert() bool {
 
 // callAgain starts the call of a reopened incident. If an alert has reopened it, that alert pages.
 func (in *Incident) callAgain(e *Entry) {
-	in.Called, in.Raised, in.Unpaged = 0, false, false
+	in.Called = 0
+	in.Raised = false
+	in.Unpaged = false
 	if e.By != "" {
 		in.Called = e.Arrived
 		in.Unpaged = !in.hasPagingAlert()

@@ -78,7 +78,8 @@ func Parse(text string) ([]Formula, error) {
 		case m != nil && slices.ContainsFunc(all, func(f Formula) bool { return f.Name == m[1] }):
 			return nil, invalid.Input(hint, "line %d: %s is defined twice", i+1, m[1])
 		case m != nil:
-			all, sources = append(all, Formula{Name: m[1], Unit: strings.TrimSpace(m[2])}), append(sources, strings.TrimSpace(m[3]))
+			all = append(all, Formula{Name: m[1], Unit: strings.TrimSpace(m[2])})
+			sources = append(sources, strings.TrimSpace(m[3]))
 		case len(all) == 0:
 			return nil, invalid.Input(hint, "line %d does not begin with NAME =", i+1)
 		default:

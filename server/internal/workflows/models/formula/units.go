@@ -33,12 +33,16 @@ func (t *term) root() *term {
 // join merges terms. A nil term stands for a number that is not an input.
 func join(parts ...*term) (joined *term) {
 	for _, t := range parts {
-		if t = t.root(); joined == nil {
+		t = t.root()
+		if joined == nil {
 			joined = t
 		} else if t != nil && t != joined {
-			t.merged, joined.inputs = joined, append(joined.inputs, t.inputs...)
-			joined.added, joined.shifted = joined.added || t.added, joined.shifted || t.shifted
-			joined.compared, joined.scaled = joined.compared || t.compared, joined.scaled || t.scaled
+			t.merged = joined
+			joined.inputs = append(joined.inputs, t.inputs...)
+			joined.added = joined.added || t.added
+			joined.shifted = joined.shifted || t.shifted
+			joined.compared = joined.compared || t.compared
+			joined.scaled = joined.scaled || t.scaled
 		}
 	}
 	if joined != nil && slices.Contains(parts, nil) {
@@ -76,7 +80,8 @@ func termOf(e ast.Expr, named map[string]*term) *term {
 		return join(each(e.AsList().Elements())...)
 	case ast.ComprehensionKind:
 		loop := e.AsComprehension()
-		outerItem, outerResult := named[loop.IterVar()], named[loop.AccuVar()]
+		outerItem := named[loop.IterVar()]
+		outerResult := named[loop.AccuVar()]
 		named[loop.IterVar()], named[loop.AccuVar()] = termOf(loop.IterRange(), named), &term{}
 		result := termOf(loop.LoopStep(), named).root()
 		named[loop.IterVar()], named[loop.AccuVar()] = outerItem, outerResult

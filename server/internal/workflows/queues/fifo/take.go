@@ -22,7 +22,8 @@ const (
 func Fit(messages []Message) []Message {
 	size := 0
 	for i := range messages {
-		if size += messages[i].Size + len(messages[i].Reason) + rowOverhead; size > maxBatchBytes {
+		size += messages[i].Size + len(messages[i].Reason) + rowOverhead
+		if size > maxBatchBytes {
 			return messages[:i]
 		}
 	}
@@ -110,7 +111,8 @@ type Failure struct {
 // Release returns messages to their place in the queue, or makes them dead letters.
 func (q *Queue) Release(now model.Time, receipts []Receipt, f Failure) (int, error) {
 	return q.forEachValid(receipts, true, func(m *Message) bool {
-		if m.Reason = f.Reason; f.Refund && m.Attempts > 0 {
+		m.Reason = f.Reason
+		if f.Refund && m.Attempts > 0 {
 			m.Attempts--
 		}
 		switch {

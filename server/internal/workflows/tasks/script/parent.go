@@ -142,7 +142,8 @@ type capped struct {
 
 func (c *capped) Write(b []byte) (int, error) {
 	fits := min(len(b), c.limit-len(c.text))
-	c.text, c.cut = append(c.text, b[:fits]...), c.cut || fits < len(b)
+	c.text = append(c.text, b[:fits]...)
+	c.cut = c.cut || fits < len(b)
 	return len(b), nil
 }
 

@@ -115,7 +115,8 @@ func (q *Question) Apply(points []codec.Point) (out []codec.Point, holes []Hole)
 		if len(s.waits) == 0 && (prompt || q.Mode != Counted) { // the common case, which avoids the cost of learning
 			continue
 		}
-		if s.rhythm = q.rhythmAt(points, readings, n); s.interval == 0 {
+		s.rhythm = q.rhythmAt(points, readings, n)
+		if s.interval == 0 {
 			continue
 		}
 		if n == 0 && q.beginsLate(&s) {

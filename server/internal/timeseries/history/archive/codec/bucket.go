@@ -26,7 +26,9 @@ func BucketOf(p Point, t model.Type) Bucket {
 		b.Sum = v
 		b.First = v
 		b.Last = v
-		b.FirstTime, b.ReadTime, b.Holds = p.Time, p.Time, true
+		b.FirstTime = p.Time
+		b.ReadTime = p.Time
+		b.Holds = true
 		b.Estimated = !p.Good()
 	} else {
 		b.Gap = p.Code != GapNoData // the end of an imported sample is not a failure

@@ -103,7 +103,8 @@ func EncodeRollupTimes(buckets []Bucket) []byte {
 				times = binary.AppendVarint(times, actual[n]-plain[n])
 			}
 		}
-		to, counts = append(to, byte(set)), binary.AppendVarint(counts, b.Count-before.Count)
+		to = append(to, byte(set))
+		counts = binary.AppendVarint(counts, b.Count-before.Count)
 		begins = binary.AppendVarint(begins, b.Begin-b.Time-(before.Begin-before.Time))
 		ends = binary.AppendVarint(ends, b.LastTime-b.Begin-(before.LastTime-before.Begin))
 		before = b
@@ -130,10 +131,12 @@ func encodeRollups(buckets []Bucket, spareBits [len(rollupColumns)]int) []byte {
 		b, stored := &buckets[i], byte(0)
 		for n, column := range rollupColumns {
 			if v := *column.field(b); math.IsNaN(v) || math.Float64bits(v) != math.Float64bits(column.guess(b, lastBefore)) {
-				stored, columns[n] = stored|1<<n, append(columns[n], v)
+				stored = stored | 1<<n
+				columns[n] = append(columns[n], v)
 			}
 		}
-		to, lastBefore = append(to, stored), b.Last
+		to = append(to, stored)
+		lastBefore = b.Last
 	}
 	for n, values := range columns {
 		if len(values) > 0 {
@@ -203,7 +206,8 @@ func DecodeRollups(data []byte, limit int) ([]Bucket, error) {
 
 	var count, begin, span int64
 	for i := range buckets {
-		if count += in.Signed(); count < 0 {
+		count += in.Signed()
+		if count < 0 {
 			in.fail()
 		}
 		buckets[i].Count = count

@@ -73,12 +73,15 @@ func AppendWhole(to []byte, t model.Type, p Point) []byte {
 func WholeTimeSize(time int64) int { return max(2, TimeSize(time)) }
 
 func (tr *Trail) appendDifference(to []byte, t model.Type, bits uint64, after int64) []byte {
-	kind, value := byte(differenceOfBits), zigzag(int64(bits-tr.Bits))
+	kind := byte(differenceOfBits)
+	value := zigzag(int64(bits - tr.Bits))
 	if t == model.TypeFloat64 {
 		if digits, power, ok := decimalOf(math.Float64frombits(bits)); ok {
-			kind, value = differenceOfWholes, zigzag(digits-digitsAt(tr.Bits, power))
+			kind = differenceOfWholes
+			value = zigzag(digits - digitsAt(tr.Bits, power))
 			if power != 0 {
-				kind, value = differenceOfDecimal, value<<powerBits|uint64(power+maxPower)
+				kind = differenceOfDecimal
+				value = value<<powerBits | uint64(power+maxPower)
 			}
 		}
 	}

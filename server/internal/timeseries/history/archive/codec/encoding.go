@@ -23,7 +23,8 @@ func EncodePoints(t model.Type, points []Point) []byte {
 	// A point without a value repeats the one before, which costs least.
 	values := make([]uint64, len(points))
 	for i, p := range points {
-		if values[i] = p.Bits; i > 0 && !p.HasValue() {
+		values[i] = p.Bits
+		if i > 0 && !p.HasValue() {
 			values[i] = values[i-1]
 		}
 	}
@@ -33,7 +34,8 @@ func EncodePoints(t model.Type, points []Point) []byte {
 	case t.IsScalar():
 		var before uint64
 		for _, value := range values {
-			to, before = binary.AppendVarint(to, int64(value-before)), value
+			to = binary.AppendVarint(to, int64(value-before))
+			before = value
 		}
 	default:
 		for _, p := range points {
@@ -85,7 +87,9 @@ func appendFloats(to []byte, n int, value func(int) float64) []byte {
 		size, rests, before := 0, 0, int64(0)
 		for i := 0; i < n; i += 1 + n/16 {
 			whole, rest := split(value(i), math.Pow10(decimals))
-			size, rests, before = size+length(whole-before), rests+length(rest), whole
+			size = size + length(whole-before)
+			rests = rests + length(rest)
+			before = whole
 		}
 		if size+rests < shortest {
 			best, shortest = decimals, size+rests

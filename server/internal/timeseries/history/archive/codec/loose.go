@@ -50,7 +50,8 @@ func TimeSize(time int64) int { return uvarintSize(uint64(time)) }
 
 // AppendContent appends the code and the value of a point.
 func AppendContent(to []byte, t model.Type, p Point) []byte {
-	if to = binary.AppendUvarint(to, uint64(p.Code)); t.IsScalar() && p.Code != MarkUnit {
+	to = binary.AppendUvarint(to, uint64(p.Code))
+	if t.IsScalar() && p.Code != MarkUnit {
 		return binary.AppendUvarint(to, p.Bits)
 	}
 	return AppendText(to, p.Text)

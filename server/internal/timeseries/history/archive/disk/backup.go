@@ -64,7 +64,8 @@ func (d *DB) LinkSegments(ctx context.Context, copied string) error {
 	}
 
 	for _, id := range ids {
-		from, to := d.files.Path(id), filepath.Join(SegmentDir(copied), id.Name())
+		from := d.files.Path(id)
+		to := filepath.Join(SegmentDir(copied), id.Name())
 		if os.Link(from, to) == nil {
 			continue
 		}

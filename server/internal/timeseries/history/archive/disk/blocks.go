@@ -111,7 +111,8 @@ func (l level[T]) unpack(d *DB, packed []byte) (rows []T, err error) {
 		if err != nil {
 			return nil, err
 		}
-		data, packed = append(data, prefix...), packed[sharedHeaderSize:]
+		data = append(data, prefix...)
+		packed = packed[sharedHeaderSize:]
 	}
 	if data, err = d.UnpackTo(data, packed); err != nil {
 		return nil, err

@@ -114,7 +114,8 @@ func OldestBlocks(ctx context.Context, q querier, bytes int64, level int) (chose
 			return ErrEnough
 		}
 		b.Through += rowDuration[level] - 1
-		chosen, bytes = append(chosen, b), bytes-b.Bytes
+		chosen = append(chosen, b)
+		bytes = bytes - b.Bytes
 		return nil
 	})
 	return chosen, err

@@ -54,7 +54,8 @@ func withDeclared(recorded []UnitSince, declared []Declaration) []UnitSince {
 			fits := d.RecordedAs == AnyUnit || d.RecordedAs == was
 			return fits && d.From <= m.Time && m.Time < d.Until
 		})
-		if marks[i].Unit = was; n >= 0 && declared[n].Unit != was {
+		marks[i].Unit = was
+		if n >= 0 && declared[n].Unit != was {
 			marks[i].Unit = declared[n].Unit
 			changed = true
 		}

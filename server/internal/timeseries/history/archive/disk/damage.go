@@ -93,7 +93,8 @@ func (d *DB) withheldSamples(ctx context.Context, g *Segment, s *Series, key Key
 		if b := (block{Block: found[i], seg: g}); b.Last > s.cut {
 			var more []Point
 			more, err = s.samples(key.Type).segmentRows(d, &b)
-			blocks, points = append(blocks, b), append(points, more...)
+			blocks = append(blocks, b)
+			points = append(points, more...)
 		}
 	}
 	return blocks, points, err

@@ -28,7 +28,8 @@ func (tx *Tx) DeleteRange(ctx context.Context, key Key, from, until int64) (dele
 	}
 	first := oldest.First
 	// Count the samples. Before the time complete, some have expired, so the rollups are counted instead.
-	found, complete := false, codec.RoundUp(s.Expired+min(s.Expired, 1), Hour)
+	found := false
+	complete := codec.RoundUp(s.Expired+min(s.Expired, 1), Hour)
 	var parts []rollupSpan
 	if codec.Numeric(key.Type) {
 		parts = r.Parts(s.rolled + 1)
@@ -111,7 +112,8 @@ func (tx *Tx) deleteRollups(ctx context.Context, s Series, t model.Type, l rollu
 	if gap.Time >= l.Until || until <= l.from {
 		return nil
 	}
-	from, end := periods.Start(max(gap.Time, l.from)), min(periods.End(until-1), l.Until)
+	from := periods.Start(max(gap.Time, l.from))
+	end := min(periods.End(until-1), l.Until)
 	var left []Bucket // rollups of the points that remain in those periods
 	if err := tx.DB.EachPoint(ctx, &s, t, from, end, func(p Point) { left = rollup.Fold(left, codec.BucketOf(p, t), l.Step) }); err != nil {
 		return err

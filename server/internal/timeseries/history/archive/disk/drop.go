@@ -29,7 +29,8 @@ func (tx *Tx) DropPoints(ctx context.Context, key Key, times []int64) error {
 // exchange removes the stored points at the times of out, and stores the points of in, replacing any
 // at their times. It updates the rollups and the end of the series. Both lists must be in order.
 func (tx *Tx) exchange(ctx context.Context, s Series, t model.Type, out, in []Point) error {
-	samples, touched := s.samples(t), codec.InOrder(slices.Concat(out, in))
+	samples := s.samples(t)
+	touched := codec.InOrder(slices.Concat(out, in))
 	var removed []Point
 	err := samples.rewrite(ctx, tx, &s, touched, func(old, here []Point) []Point {
 		old = slices.DeleteFunc(old, func(p Point) bool {

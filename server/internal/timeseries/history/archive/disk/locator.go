@@ -43,7 +43,8 @@ func (l *Locator) Parse(text string) (Key, error) {
 	typ, rest, _ := strings.Cut(rest, " ")
 	path, name, _ := strings.Cut(address, ":")
 	key, err := l.Context(strings.TrimSpace(path + ":v " + kind + " bool " + rest))
-	if key.Name = strings.Clone(name); err == nil {
+	key.Name = strings.Clone(name)
+	if err == nil {
 		key.Type, err = model.ParseType(typ)
 	}
 	return key, err

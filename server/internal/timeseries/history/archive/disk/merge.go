@@ -146,7 +146,9 @@ func interleave(old, incoming []Point, verbatim bool, added func(Point)) []Point
 		if p.Code == codec.GapNoData && followsOtherList && droppable {
 			continue
 		}
-		if merged, lastIsNew = append(merged, p), isNew; isNew {
+		merged = append(merged, p)
+		lastIsNew = isNew
+		if isNew {
 			added(p)
 		}
 	}

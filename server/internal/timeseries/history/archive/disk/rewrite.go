@@ -115,7 +115,8 @@ func (r *Rewrite) blocksOf(s *Series, to []block) (_ []block, lacking bool, err 
 // EachOldBlock visits each series that may have blocks in the inputs, with the time up to which it
 // must be evicted to leave nothing in them. The bytes are divided evenly among the series.
 func (r *Rewrite) EachOldBlock(visit func(*Series, OldBlock) error) (err error) {
-	all, b := r.bounds(), OldBlock{Level: r.Inputs[0].Level}
+	all := r.bounds()
+	b := OldBlock{Level: r.Inputs[0].Level}
 	for _, g := range r.Inputs {
 		b.Bytes += g.Size / int64(max(1, len(r.series)))
 	}

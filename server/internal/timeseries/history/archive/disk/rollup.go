@@ -146,7 +146,8 @@ func (tx *Tx) appendRollups(ctx context.Context, s *Series, buckets []Bucket) er
 	if err != nil {
 		return err
 	}
-	from, merging := buckets[0].Time, newest.seg == nil && newest.Count >= tailRows
+	from := buckets[0].Time
+	merging := newest.seg == nil && newest.Count >= tailRows
 	if merging {
 		from = min(from, newest.First-1)
 	}
@@ -206,7 +207,8 @@ func (tx *Tx) updateRollupSpan(ctx context.Context, s Series, t model.Type, l ro
 		for ; len(toRemove) > 0 && toRemove[0].Time <= p.Time; toRemove = toRemove[1:] {
 			before = rollup.Fold(before, codec.BucketOf(toRemove[0], t), l.Step)
 		}
-		if after = rollup.Fold(after, codec.BucketOf(p, t), l.Step); len(toAdd) > 0 && toAdd[0].Time == p.Time {
+		after = rollup.Fold(after, codec.BucketOf(p, t), l.Step)
+		if len(toAdd) > 0 && toAdd[0].Time == p.Time {
 			toAdd = toAdd[1:]
 		} else {
 			before = rollup.Fold(before, codec.BucketOf(p, t), l.Step)
@@ -222,7 +224,8 @@ func (tx *Tx) updateRollupSpan(ctx context.Context, s Series, t model.Type, l ro
 	return l.replace(ctx, tx, &s, l.from, l.Until-1, func(rows []Bucket) []Bucket {
 		for start := l.from; start < l.Until; start += l.Step {
 			end := start + l.Step
-			late, gone := between(added, start, end), between(removed, start, end)
+			late := between(added, start, end)
+			gone := between(removed, start, end)
 			if len(late)+len(gone) == 0 {
 				continue
 			}

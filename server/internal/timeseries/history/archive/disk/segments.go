@@ -118,7 +118,8 @@ func (s *segmentIndex) build() {
 
 	latest, earliest := s.byFirst[0].Last, s.byLast[n-1].First
 	for i := range n {
-		latest, earliest = max(latest, s.byFirst[i].Last), min(earliest, s.byLast[n-1-i].First)
+		latest = max(latest, s.byFirst[i].Last)
+		earliest = min(earliest, s.byLast[n-1-i].First)
 		s.latest[i], s.earliest[n-1-i] = latest, earliest
 	}
 }

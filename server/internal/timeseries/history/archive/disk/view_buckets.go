@@ -136,7 +136,8 @@ func (v *View) collectRollups(ctx context.Context, c *rollup.Collector, stored r
 				c.Add(&b)
 				return true
 			})
-			if from = exact; exact >= 0 && err == nil {
+			from = exact
+			if exact >= 0 && err == nil {
 				from, done = exact+l.Step, exact+l.Step
 				late = late[codec.FirstFrom(late, min(done, l.Until)):]
 				err = v.collectPoints(ctx, v.Scan, c, exact, min(done, l.Until))

@@ -62,7 +62,8 @@ func (v *View) ApplyCadence(ctx context.Context, r Range, now int64, result *Res
 	q.Usual = v.usualInterval(ctx, &q, points)
 	points, result.Holes = q.Apply(points)
 
-	first, last := codec.FirstFrom(points, r.From), codec.FirstFrom(points, end)
+	first := codec.FirstFrom(points, r.From)
+	last := codec.FirstFrom(points, end)
 	if first == last && result.Next != 0 { // a page that is not the last must have a point, so read further
 		r.Limit = len(result.Points) + 1
 		result.Points, result.Next = nil, 0
@@ -123,7 +124,8 @@ func (v *View) lookBack(ctx context.Context, before int64) (from int64, err erro
 	if n := codec.FirstFrom(v.Buffered, before); n >= cadence.Neighbours {
 		return v.Buffered[n-cadence.Neighbours].Time, nil
 	}
-	if from = 1; v.ID == 0 {
+	from = 1
+	if v.ID == 0 {
 		return from, nil
 	}
 

@@ -36,7 +36,8 @@ func (f *Filling) correct(r *Reading) bool {
 		return measured
 	}
 	at, found := f.target(r)
-	if f.sources[r.Time] = r.Source; !found {
+	f.sources[r.Time] = r.Source
+	if !found {
 		return true
 	}
 

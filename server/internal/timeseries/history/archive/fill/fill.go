@@ -69,7 +69,8 @@ func (f *Filling) Place(readings []Reading) (placed []Reading) {
 		case !clash && r.IsGap():
 			placed = append(placed, r)
 		case !clash, r.Live: // a repeat that is the live value still ends a silence
-			if taken[r.Time], placed = r.Point, append(placed, r); !clash {
+			taken[r.Time], placed = r.Point, append(placed, r)
+			if !clash {
 				f.Fresh++
 			}
 		case !other.SameAs(r.Point) && !r.IsGap():

@@ -231,7 +231,8 @@ func (r *Row) Sections() (sections [][]byte) {
 	}
 	for _, column := range r.columns {
 		if len(section) >= minSection && len(column) >= minSection {
-			sections, section = append(sections, section), slices.Clip(column)
+			sections = append(sections, section)
+			section = slices.Clip(column)
 		} else {
 			section = append(section, column...)
 		}

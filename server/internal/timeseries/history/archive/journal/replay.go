@@ -102,7 +102,9 @@ func (r *Replay) applyPart(in *input, flags byte, p *Part) {
 		p.Data = in.appendData(p.Data)
 	}
 
-	p.Repeats, p.Through, p.Placed = 0, 0, flags&isPlaced != 0
+	p.Repeats = 0
+	p.Through = 0
+	p.Placed = flags&isPlaced != 0
 	if flags&hasRepeats != 0 {
 		in.repeats += in.signed(times)
 		p.Repeats = in.repeats

@@ -58,7 +58,8 @@ func Joins(files []File, budget int64) (runs [][]int) {
 			waiting = append(waiting, run{period: period})
 		}
 		last := &waiting[len(waiting)-1]
-		last.files, last.size = append(last.files, i), last.size+size
+		last.files = append(last.files, i)
+		last.size = last.size + size
 		open[k] = waiting
 	}
 	return runs

@@ -157,7 +157,8 @@ func (b Bucket) split(at int64) (early, late Bucket) {
 		early.addSamples(&b)
 		late.addSamples(&b)
 		early.Count = min(max(1, int64(share*float64(b.Count))), b.Count-1)
-		early.Sum, early.Increase = b.Sum*float64(early.Count)/float64(b.Count), b.Increase*share
+		early.Sum = b.Sum * float64(early.Count) / float64(b.Count)
+		early.Increase = b.Increase * share
 		late.Count = b.Count - early.Count
 		late.Sum = b.Sum - early.Sum
 		late.Increase = b.Increase - early.Increase
@@ -185,7 +186,8 @@ func (b *Bucket) Erase(from, until int64) {
 		left.Begin = min(b.Begin, from)
 	}
 	if b.LastTime >= until {
-		if left.LastTime = b.LastTime; b.Holds {
+		left.LastTime = b.LastTime
+		if b.Holds {
 			left.Last, left.Holds = b.Last, true
 		}
 	}
@@ -215,7 +217,8 @@ func Union(own, theirs []Bucket) (all []Bucket, taken int64) {
 				b.Estimated = true
 			}
 		}
-		all, taken = append(all, b), last
+		all = append(all, b)
+		taken = last
 	}
 	return append(all, own...), taken
 }

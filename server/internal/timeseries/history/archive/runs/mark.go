@@ -11,7 +11,8 @@ import (
 // the hole began. Only the first bucket may precede the range. On entry, Area and Held of the others
 // assume that the value held through the hole.
 func (hole Hole) Mark(buckets []rollup.Bucket, periods rollup.Periods, from, now int64) []rollup.Bucket {
-	first, start := periods.Start(from), periods.Start(hole.From)
+	first := periods.Start(from)
+	start := periods.Start(hole.From)
 	next := sort.Search(len(buckets), func(i int) bool { return buckets[i].Begin >= hole.From })
 	switch {
 	case next == 0:
@@ -34,7 +35,10 @@ func (hole Hole) Mark(buckets []rollup.Bucket, periods rollup.Periods, from, now
 			buckets, next = slices.Insert(buckets, next, b), next+1
 		}
 		b := &buckets[next-1]
-		if b.Gap, b.Holds, b.LastTime = true, false, hole.From; start >= first {
+		b.Gap = true
+		b.Holds = false
+		b.LastTime = hole.From
+		if start >= first {
 			removeHeld(b, value, min(periods.End(start), now)-hole.From)
 		}
 	}

@@ -68,7 +68,8 @@ func (l List) Learn(theirs List) (changed []Run) {
 		if !known {
 			r = Run{ID: t.ID, Start: t.Start, End: t.Start, Earlier: t.Earlier}
 		}
-		if r.Known, r.Closed = max(r.Known, t.Known), r.Closed || t.Closed; r != before {
+		r.Known, r.Closed = max(r.Known, t.Known), r.Closed || t.Closed
+		if r != before {
 			changed = append(changed, r)
 		}
 	}

@@ -64,7 +64,8 @@ func (s *Store) Create(id ID) (*Writer, error) {
 	}
 
 	w := &Writer{id: id, store: s, file: file, out: bufio.NewWriterSize(file, 256<<10), packer: packer}
-	w.shared, w.copied = map[[sha256.Size]byte]extent{}, map[sharedTimes]extent{}
+	w.shared = map[[sha256.Size]byte]extent{}
+	w.copied = map[sharedTimes]extent{}
 	w.write([]byte(magic))
 	return w, nil
 }

@@ -89,7 +89,8 @@ func (l *Log) deleteHere(ctx context.Context, d Deletion, perform func() error) 
 	}
 	now := l.cfg.Now()
 	l.mu.Lock()
-	d.Stamp, d.Until = l.nextStamp(now), min(d.Until, now+1)
+	d.Stamp = l.nextStamp(now)
+	d.Until = min(d.Until, now+1)
 	l.mu.Unlock()
 	if d.IsErasure() { // recorded first, so that the erasure can be completed after a crash
 		if err := l.noteDeletion(ctx, &d); err != nil {
@@ -122,7 +123,8 @@ func (l *Log) noteDeletion(ctx context.Context, d *Deletion) error {
 			l.deletions[i].Key = ""
 		}
 	}
-	l.deletions, l.stamp = append(l.deletions, *d), max(l.stamp, d.Stamp)
+	l.deletions = append(l.deletions, *d)
+	l.stamp = max(l.stamp, d.Stamp)
 	return nil
 }
 

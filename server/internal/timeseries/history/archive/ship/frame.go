@@ -126,7 +126,8 @@ func (l *Log) AddCursors(cursors []Cursor) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if p := &l.pending; p.points < maxPending { // an older cursor only repeats samples
-		p.Cursors, p.points = append(p.Cursors, cursors...), p.points+len(cursors)/8+1
+		p.Cursors = append(p.Cursors, cursors...)
+		p.points = p.points + len(cursors)/8 + 1
 	}
 }
 

@@ -191,7 +191,8 @@ func (s *state) load(ctx context.Context, tx SQL) error {
 				return true
 			}),
 		eachRow(ctx, tx, "SELECT stamp, key, below, first, until FROM replica_deletions", nil, []any{&d.Stamp, &d.Key, &d.Below, &d.From, &d.Until}, func() bool {
-			s.deletions, s.stamp = append(s.deletions, d), max(s.stamp, d.Stamp)
+			s.deletions = append(s.deletions, d)
+			s.stamp = max(s.stamp, d.Stamp)
 			return true
 		}),
 		eachRow(ctx, tx, "SELECT key FROM replica_members", nil, []any{&key}, func() bool {

@@ -137,7 +137,8 @@ func (l *Log) acceptFrames(ctx context.Context, member string, offer *Offer) err
 		}
 		c, err := decodeContent(f.Data)
 		if err != nil {
-			offer.Beyond, offer.More = append(offer.Beyond, f.Run), false
+			offer.Beyond = append(offer.Beyond, f.Run)
+			offer.More = false
 			continue
 		}
 		had := len(c.Parts)

@@ -16,7 +16,9 @@ func Reconcile(own, incoming []Point, stopped uint16, isGap, isRemoved func(Poin
 		case len(incoming) == 0 || len(own) > 0 && own[0].Time < incoming[0].Time:
 			p, own, side = own[0], own[1:], -1
 		case len(own) == 0 || incoming[0].Time < own[0].Time:
-			p, incoming, side = incoming[0], incoming[1:], 1
+			p = incoming[0]
+			incoming = incoming[1:]
+			side = 1
 		default:
 			if p = own[0]; isGap(p) && !isGap(incoming[0]) {
 				p, obsolete, side = incoming[0], append(obsolete, p.Time), 1
@@ -29,7 +31,8 @@ func Reconcile(own, incoming []Point, stopped uint16, isGap, isRemoved func(Poin
 		case side < 0 && (hides || isRemoved(p)):
 			obsolete = append(obsolete, p.Time)
 		case !hides:
-			if previous, from = p, side; side > 0 {
+			previous, from = p, side
+			if side > 0 {
 				fresh = append(fresh, p)
 			}
 		}

@@ -120,7 +120,8 @@ func (l *Log) Export(ctx context.Context, sweep *Sweep, send func(*Page) error) 
 	if err == nil {
 		err = e.addCursors(ctx)
 	}
-	if e.page.Last = true; err != nil {
+	e.page.Last = true
+	if err != nil {
 		return err
 	}
 	return e.sendPage()
@@ -160,7 +161,8 @@ func (e *exporter) addSeries(ctx context.Context, key string, from, until int64)
 		if more = from != 0; !more {
 			e.page.Done = key
 		}
-		if e.cost += 1 + len(part.Points) + (len(part.Days)+len(part.Hours))/16; more || e.cost >= pagePoints || len(e.page.Series) >= pageSeries {
+		e.cost += 1 + len(part.Points) + (len(part.Days)+len(part.Hours))/16
+		if more || e.cost >= pagePoints || len(e.page.Series) >= pageSeries {
 			err = e.sendPage()
 		}
 	}

@@ -72,7 +72,8 @@ func (g *Grid) pickUncut(picked []int, times []int64, from int) []int {
 	for i := from; i < len(times); i++ {
 		at := times[i]
 		if at > step {
-			if step += g.Step; at > step { // dividing is slow
+			step += g.Step
+			if at > step { // dividing is slow
 				step = g.Next(at)
 			}
 		}
