@@ -44,6 +44,7 @@ func joinNames(metrics []string, length int) string {
 	names := make([]string, len(metrics))
 	for i, name := range metrics {
 		names[i] = name
+		// The appended comma makes the index len(name) for a name without any of these characters.
 		if end := min(length, strings.IndexAny(name+",", ", *")); end < len(name) {
 			names[i] = clip.Prefix(name, end) + "*"
 		}

@@ -84,7 +84,7 @@ func (m *Mirror) forgetSchemas() {
 
 // apply applies a delta to the tree.
 func (m *Mirror) apply(delta *linkv1.Delta) error {
-	r, err := m.readDelta(delta)
+	r, err := m.acceptDelta(delta)
 	if err != nil {
 		return err
 	}
@@ -124,10 +124,13 @@ func (m *Mirror) apply(delta *linkv1.Delta) error {
 	return bindErr
 }
 
-// updateStaleness updates staleness from the mirror's position.
+// updateStaleness tells the staleness tracker how far the mirror has caught up. Once it has caught up
+// in a session that skips no samples, the next session can resume from its position.
 func (m *Mirror) updateStaleness() {
 	m.stale.applied(m.settled, m.place.Samples)
-	m.exact = m.exact || m.stale.link == nil && !m.paced
+	if m.stale.link == nil && !m.paced {
+		m.exact = true
+	}
 }
 
 // settle records that the provider has sent the latest samples for all changes up to a number.
@@ -164,8 +167,9 @@ func (m *Mirror) finishComparison() bool {
 	if c == nil || !c.ended || m.settled < c.at {
 		return false
 	}
-	m.place.Chain, m.comparison = c.chain, nil
-	m.losses.Add(1)
+	m.place.Chain = c.chain
+	m.comparison = nil
+	m.losses.Add(1) // contexts may have been withdrawn while the link was down
 	return true
 }
 
@@ -198,9 +202,15 @@ type decodedDelta struct {
 	lostEntries bool // a context has a new schema that lacks something
 }
 
-// readDelta decodes and validates a delta, and then updates the mirror's index. The caller applies
-// the result to the tree.
-func (m *Mirror) readDelta(delta *linkv1.Delta) (*decodedDelta, error) {
+// removedContext is a context that a delta takes out of the mirror.
+type removedContext struct {
+	id        model.ContextID
+	withdrawn bool
+}
+
+// acceptDelta decodes and validates a delta, and then updates the mirror's index. A delta that is
+// refused changes nothing. The caller applies the result to the tree.
+func (m *Mirror) acceptDelta(delta *linkv1.Delta) (*decodedDelta, error) {
 	origins, err := readOrigins(delta.GetOrigins())
 	if err != nil {
 		return nil, err
@@ -213,12 +223,8 @@ func (m *Mirror) readDelta(delta *linkv1.Delta) (*decodedDelta, error) {
 		}
 		routes[i] = append(tree.Route{m.cfg.Peer}, route...)
 	}
-	// Validate the whole delta first, so that a refused one changes nothing.
-	type removal struct {
-		id        model.ContextID
-		withdrawn bool
-	}
-	gone := make(map[*mirrored]removal)
+
+	gone := make(map[*mirrored]removedContext)
 	for _, wire := range delta.GetRemovals() {
 		id, err := origins.id(wire.GetOrigin(), wire.GetNumber())
 		if err != nil {
@@ -230,9 +236,10 @@ func (m *Mirror) readDelta(delta *linkv1.Delta) (*decodedDelta, error) {
 		}
 		if c := m.find(id, path); c != nil {
 			// A removal found by comparison has no known cause, so it counts as withdrawn.
-			gone[c] = removal{id, wire.GetWithdrawn() || wire.GetChange() == 0}
+			gone[c] = removedContext{id, wire.GetWithdrawn() || wire.GetChange() == 0}
 		}
 	}
+	// Decode the definitions, and count the contexts and the memory that the mirror would then have.
 	rows := make([]*Row, len(delta.GetDefinitions()))
 	m.refusedNow = m.refusedNow[:0]
 	m.enrol.counted = false
@@ -262,7 +269,7 @@ func (m *Mirror) readDelta(delta *linkv1.Delta) (*decodedDelta, error) {
 	}
 	for _, refused := range m.refusedNow { // it may have been accepted earlier by another route
 		if c := m.find(refused.id, refused.path); c != nil {
-			gone[c] = removal{refused.id, true}
+			gone[c] = removedContext{refused.id, true}
 		}
 	}
 	if err := m.checkLimits(count, cost, adds); err != nil {
@@ -271,7 +278,12 @@ func (m *Mirror) readDelta(delta *linkv1.Delta) (*decodedDelta, error) {
 	if err := m.admitRows(rows, slices.Collect(maps.Keys(gone))); err != nil {
 		return nil, ownLimit{err}
 	}
-	// The delta is accepted.
+	return m.updateIndex(delta, rows, gone), nil
+}
+
+// updateIndex records an accepted delta in the mirror, and returns the changes for the tree. rows has
+// one entry for each definition, which is nil if the context was refused.
+func (m *Mirror) updateIndex(delta *linkv1.Delta, rows []*Row, gone map[*mirrored]removedContext) *decodedDelta {
 	r := &decodedDelta{}
 	for _, wire := range delta.GetRemovals() {
 		m.newest = max(m.newest, wire.GetChange())
@@ -285,7 +297,7 @@ func (m *Mirror) readDelta(delta *linkv1.Delta) (*decodedDelta, error) {
 			m.queuePut(r, rows[i], wire.GetDefined(), occupants)
 		}
 	}
-	return r, nil
+	return r
 }
 
 // occupants returns the contexts that already occupy the paths of rows that are new to the mirror.
@@ -332,7 +344,8 @@ func (m *Mirror) admitRows(rows []*Row, gone []*mirrored) error {
 			continue
 		}
 		if c := m.find(row.ID, row.Path); c == nil || c.schema.Kind != row.Schema.Kind || vacated[row.Path] {
-			added, vacated[row.Path] = append(added, *row), true // it replaces what is at its path
+			added = append(added, *row)
+			vacated[row.Path] = true // it replaces what is at its path
 		}
 	}
 

@@ -28,7 +28,7 @@ type object struct {
 	id         wire.Object
 	label      string
 	layout     *layout
-	publishers [scopeCall]devices.Publisher
+	publishers [scopeCall]devices.Publisher // cached for each scope before scopeCall
 
 	desc               *description  // nil until it could be described
 	stateNames         wire.Names    // as they were last read
@@ -108,6 +108,7 @@ func (o *object) status() string {
 // notification has arrived.
 func (o *object) update(list []wire.Property, results []client.Result) {
 	newest, tags := o.Seq, 0
+	isFullRead := len(list) >= len(o.desc.reads) // only that can show that a problem has ended
 	var unhealthy error
 	for i, property := range list {
 		r := &results[i]
@@ -120,7 +121,7 @@ func (o *object) update(list []wire.Property, results []client.Result) {
 			o.updateValue(r)
 		case wire.StatusFlags, wire.Reliability, wire.OutOfService:
 			unhealthy = cmp.Or(unhealthy, o.updateHealth(property, r))
-			if unhealthy != nil || len(list) >= len(o.desc.reads) {
+			if unhealthy != nil || isFullRead {
 				o.healthProblem = problemOf(unhealthy)
 			}
 		case wire.Units, wire.OutputUnits, wire.Scale:
@@ -154,7 +155,7 @@ func isNeverNotified(property wire.Property) bool {
 	case wire.PriorityArray, wire.RelinquishDefault, wire.WeeklySchedule, wire.DoorStatus, wire.LockStatus:
 		return true
 	}
-	return isEssential(property)
+	return isEssential(property) // the unit and the scale
 }
 
 // nameOf names an enumerated value, and returns "" for anything else.

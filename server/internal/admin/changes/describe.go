@@ -216,7 +216,7 @@ func (d *entryBuilder) annotate(change *store.Move) {
 	}
 
 	switch {
-	case !change.Path.IsRoot():
+	case !change.Path.IsRoot(): // it gets a new path; such a change sets nothing else
 		e := d.addForExisting(opMove, &c)
 		e.Path = change.Path
 		e.Items = []item{itemOf(field{Sort: sortPath}, model.Ref(model.Address{Path: c.Path}), model.Ref(model.Address{Path: change.Path}))}

@@ -35,7 +35,7 @@ type Service struct {
 	rotas cache[*rota.Rota]
 	cards cache[*contact.Card]
 
-	mu       sync.Mutex // guards paths and carriers
+	mu       sync.Mutex // guards paths and channels
 	paths    map[model.ContextID]model.Path
 	channels map[model.ContextID]personalChannel
 

@@ -395,7 +395,8 @@ func (p *contextSink) Keep(segments []string) {
 	if len(gone) == 0 {
 		p.hub.noteKept(s.path, change, segments)
 	}
-	if err := p.remove(slices.DeleteFunc(gone, p.hub.linger)); err != nil {
+	toRemove := slices.DeleteFunc(gone, p.hub.linger) // scraped series are only marked as absent for now
+	if err := p.remove(toRemove); err != nil {
 		p.hub.log.Warn("cannot remove the contexts that a device no longer has", "path", s.path, "error", err)
 	}
 }
@@ -441,7 +442,7 @@ func (h *Hub) reportsFailure(device model.Path, quality model.Quality) bool {
 
 // slotsToFail returns the slots that a failure marks. What a device reports about its own polling
 // stays good: marking it until the next report would look like a change of state after every failed
-// poll.
+// poll. Every device's schema has those variables in a row, from state to polls.
 func slotsToFail(c *tree.Context, device bool) []tree.SlotRun {
 	first := c.Schema.VariableIndex(devices.VariableState)
 	last := c.Schema.VariableIndex(devices.VariablePolls)

@@ -20,7 +20,8 @@ const maxAboutBytes = 64 << 10
 // nodes. Its paths are in the owner's tree.
 type About struct {
 	Quotes []Quote `json:"quotes,omitempty"`
-	// Follows means that related rights on the subject of the first quote extend to it.
+	// Follows means that a user with related rights on the subject of the first quote also has them
+	// on the incident or entry.
 	Follows bool `json:"follows,omitempty"`
 }
 
@@ -58,11 +59,12 @@ func (q Quote) Mapped(to func(model.Path) model.Path) Quote {
 	return q
 }
 
-// OfTransition returns the quote of an alert with what one of its transitions names besides.
+// OfTransition returns the quote for one transition of this alert. If the transition's text names a
+// context, such as the target of a corrective action, the quote names that context too.
 func (q Quote) OfTransition(kind, text string) Quote {
 	// The path of an alert is ROOT/alerts/..., and its action has the paths of that node.
 	prefix, _, _ := strings.Cut(q.Path.String(), "/alerts/")
-	if target, names := targetIn(below(model.Root, prefix), kind, text); names {
+	if target, found := targetIn(below(model.Root, prefix), kind, text); found {
 		q.Named = append(slices.Clip(q.Named), target)
 	}
 	return q
@@ -94,8 +96,11 @@ func (a About) Subject(kind string, root model.Path) *access.Subject {
 // readIncident derives the subject of ROOT/incidents, ROOT/incidents/ID or ROOT/incidents/ID/ENTRY.
 func (x *Index) readIncident(c *tree.Context) access.Subject {
 	kind, root := c.Schema.Kind, c.Path.Parent()
-	for range slices.Index([]string{access.KindIncidents, access.KindIncident, access.KindIncidentEntry}, kind) {
+	switch kind {
+	case access.KindIncident:
 		root = root.Parent()
+	case access.KindIncidentEntry:
+		root = root.Parent().Parent()
 	}
 	if reach := x.reachOf(c); !reach.Contains(root) {
 		root = reach

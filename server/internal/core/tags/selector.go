@@ -16,6 +16,8 @@ type Selector struct {
 	oneOf, noneOf map[string][]string
 }
 
+// term matches one term of a selector. Its groups are the key, the operator and the value, which may be
+// quoted. The last two are empty for a bare key.
 var term = regexp.MustCompile(`^\s*([^\s,=!]+)\s*(?:(!?=)\s*("(?:[^"\\]|\\.)*"|[^,"]*?)\s*)?(?:,|$)`)
 
 // ParseSelector reads terms separated by commas: KEY=VALUE, KEY!=VALUE, or KEY for any value. All

@@ -52,7 +52,8 @@ func (d *directory) bind(dn, password string) (cause string, err error) {
 	if sent && policyCauses[policy.Error] != "" {
 		return policyCauses[policy.Error], err
 	}
-	if code := windowsCode.FindStringSubmatch(err.Error()); code != nil && code[1] != "52e" {
+	const wrongPassword = "52e" // Active Directory's code for invalid credentials
+	if code := windowsCode.FindStringSubmatch(err.Error()); code != nil && code[1] != wrongPassword {
 		return cmp.Or(windowsCauses[code[1]], causeRefused), err
 	}
 	if !ldap.IsErrorWithCode(err, ldap.LDAPResultInvalidCredentials) {

@@ -2,7 +2,7 @@ package history
 
 import "banyan/model"
 
-// BeginScrape is archive.Archive.BeginScrape.
+// BeginScrape tells the archive that a device has begun a scrape; see [archive.Archive.BeginScrape].
 func (h *History) BeginScrape(device model.Path) (at model.Time, end func(grew bool)) {
 	return h.archive.BeginScrape(device)
 }

@@ -68,7 +68,8 @@ func (r *reader) readFrom(ctx context.Context, addresses []model.Address, w wind
 	all := make([]series, len(addresses))
 	queue := make([]int, len(addresses))
 	for i := range all {
-		queue[i], all[i].next = i, w.from
+		queue[i] = i
+		all[i].next = w.from
 	}
 	scratch := idlePoints.Get().(*[]archive.Point) //nolint:forcetypeassert // nothing else is stored
 	defer idlePoints.Put(scratch)
@@ -76,7 +77,8 @@ func (r *reader) readFrom(ctx context.Context, addresses []model.Address, w wind
 	for size := history.MaxAddresses; len(queue) > 0; {
 		part := queue[:min(len(queue), size)]
 		q := &history.Request{Until: w.until, Limit: history.MaxSamples, Recent: r.recent, Silent: silent, Counted: w.sums(), Steps: w.steps}
-		q.Scratch, *scratch = scratch, (*scratch)[:0]
+		*scratch = (*scratch)[:0]
+		q.Scratch = scratch
 		q.Addresses = make([]model.Address, len(part))
 		q.From = make([]int64, len(part))
 		for n, i := range part {
@@ -126,7 +128,7 @@ func (r *reader) fetch(ctx context.Context, q *history.Request) ([]history.Serie
 // stale marker, which ends the series. The exception is a recorded result of incomplete input.
 func (s *series) add(page *history.Series, w window) int {
 	if page.Failure != "" && !page.Copied {
-		*s = (series{held: s.held, failure: page.Failure})
+		*s = series{held: s.held, failure: page.Failure} // the samples so far are dropped
 		if page.Failure == history.NotFound {
 			s.failure = ""
 		}
@@ -206,7 +208,8 @@ func (s *series) noteFailure(p *archive.Point, w window) {
 	// This is how a device reports what it does not have, such as the certificate of a check without TLS.
 	unset := q.Level == model.Uncertain && q.Reason == model.ReasonNotSet && !p.HasValue()
 	none := q.Reason == model.ReasonUnsupported || unset
-	if s.inBad = !p.IsGap() && q.Level != model.Good && !none; s.inBad {
+	s.inBad = !p.IsGap() && q.Level != model.Good && !none
+	if s.inBad {
 		s.earlier, s.badSince = s.bad, p.Time
 		restored := q.Reason == model.ReasonStale && s.inGap && p.Time > w.from // the restart is already reported as a gap
 		s.unread = s.bad.reason == "" && (q.Reason == model.ReasonNotRead || restored)
@@ -225,7 +228,8 @@ func (s *series) beginGap(p *archive.Point, w window) {
 
 func (s *series) endGap(at int64, w window) {
 	last := len(s.gaps) - 1
-	s.inGap, s.gaps[last].until = false, at
+	s.inGap = false
+	s.gaps[last].until = at
 	if at <= w.from {
 		s.gaps = s.gaps[:last]
 	}
@@ -253,7 +257,7 @@ func (r *reader) complete(ctx context.Context, at model.Address, w window, s *se
 	switch {
 	case s.failure != "": // the owner is named as missing
 		s.gaps = nil
-	case len(s.gaps) == 0 && !off && !s.state.Unrecorded:
+	case len(s.gaps) == 0 && !off && !s.state.Unrecorded: // the series is complete
 	case r.hasEnded(at): // only the gaps before its end count
 		end := s.lastValueTime()
 		s.gaps = slices.DeleteFunc(s.gaps, func(g gap) bool {

@@ -154,10 +154,10 @@ func (h *host) query(ctx context.Context, text string, partial, strict bool) ([]
 	if err != nil {
 		return nil, err
 	}
-	lack, present := lackOf(answer, notGood)
+	lack, seriesMissing := lackOf(answer, notGood)
 	if lack != "" && strict {
 		return nil, errors.New(lack)
-	} else if present && !partial {
+	} else if seriesMissing && !partial {
 		return nil, fmt.Errorf("%s (partial=True accepts an incomplete result)", lack)
 	}
 	if len(answer.GetSeries()) > maxRecords {
@@ -178,7 +178,7 @@ func (h *host) query(ctx context.Context, text string, partial, strict bool) ([]
 }
 
 // lackOf says why the answer to a query is not good, and whether current series are missing from it.
-func lackOf(answer *apiv1.QueryResponse, notGood []query.Input) (lack string, present bool) {
+func lackOf(answer *apiv1.QueryResponse, notGood []query.Input) (lack string, seriesMissing bool) {
 	if err := unanswered(answer.GetMissing()); err != nil {
 		return err.Error(), true
 	}
