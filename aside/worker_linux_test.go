@@ -17,10 +17,11 @@ func processors(t *testing.T) int {
 	return set.Count()
 }
 
-// TestWorker leaves one processor while it is busy and a little longer. Nobody else does, and its thread has all again afterwards.
+// TestWorker checks that a worker's thread stays off one CPU while it is busy and shortly after.
+// Other threads are unaffected, and the thread gets all CPUs back afterwards.
 func TestWorker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		runtime.LockOSThread() // so that it is the same thread that is asked
+		runtime.LockOSThread() // so that the same thread is checked
 		defer runtime.UnlockOSThread()
 		all := processors(t)
 		fewer := max(all-1, 1)

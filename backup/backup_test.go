@@ -23,7 +23,7 @@ import (
 	"banyan/store"
 )
 
-// fixture is the directory of a node with a few contexts, and what opens its backups.
+// fixture is a node directory with a few contexts, and the key that decrypts its backups.
 type fixture struct {
 	Source
 	t     testing.TB
@@ -31,7 +31,7 @@ type fixture struct {
 	key   Key
 }
 
-// canary stands in the fixture where nobody may read it in a backup.
+// canary is a text in the fixture that must never be readable in a backup.
 const canary = "canary-7f3a"
 
 func newFixture(t testing.TB, name string) *fixture {
@@ -116,7 +116,7 @@ func kindIs(t testing.TB, what string, err error, want model.ErrorKind) {
 	}
 }
 
-// left is what stands in a directory.
+// left lists the contents of a directory.
 func left(t testing.TB, dir string) []string {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
@@ -130,7 +130,8 @@ func left(t testing.TB, dir string) []string {
 	return names
 }
 
-// TestRoundTrip: what is backed up comes back; nothing of it can be read without the key; nothing is left beside.
+// TestRoundTrip checks that a backup restores its data, is unreadable without the key, and leaves no
+// other files.
 func TestRoundTrip(t *testing.T) {
 	f := newFixture(t, "berlin")
 	var told []Progress
@@ -200,7 +201,8 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-// TestDamage: whatever bit is flipped and wherever it is cut, nothing is restored, nothing is left, and the text says what it is.
+// TestDamage checks that a backup with any flipped bit or truncation restores nothing, leaves
+// nothing, and gives a clear error.
 func TestDamage(t *testing.T) {
 	f := newFixture(t, "berlin")
 	file, _ := f.make()
@@ -250,7 +252,8 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// TestWrongKeys: a key of somebody else, a recipient in place of a key, and a backup that was sealed by somebody who does not have the node's root.
+// TestWrongKeys tries another node's key, a public key in place of the private one, and a backup made
+// without the node's root CA.
 func TestWrongKeys(t *testing.T) {
 	f, other := newFixture(t, "berlin"), newFixture(t, "munich")
 	file, _ := f.make()
@@ -274,7 +277,7 @@ func TestWrongKeys(t *testing.T) {
 	if shown := fmt.Sprintf("%v %+v %#v %s %d", f.key, f.key, struct{ k Key }{f.key}, &f.key, f.key); strings.Contains(shown, "AGE-SECRET") {
 		t.Error("a key can be printed")
 	}
-	// Who knows the recipient can seal something to it, but has no root of that node.
+	// Anyone with the public key can encrypt to it, but lacks the node's root CA.
 	forged := other.Source
 	forged.Node, forged.Recipient = f.Node, other.key.Recipient()
 	if _, err := Make(t.Context(), forged, filepath.Join(t.TempDir(), "forged"), nil); model.KindOf(err) != model.KindCorrupt {
@@ -282,7 +285,7 @@ func TestWrongKeys(t *testing.T) {
 	}
 }
 
-// TestRestoreRefusals: nothing is restored over something.
+// TestRestoreRefusals checks that a restore never overwrites anything.
 func TestRestoreRefusals(t *testing.T) {
 	f := newFixture(t, "berlin")
 	file, _ := f.make()
@@ -312,7 +315,8 @@ func TestRestoreRefusals(t *testing.T) {
 	}
 }
 
-// TestNoRoom: on a full disk neither a backup nor a restore leaves anything, and both say what it is.
+// TestNoRoom checks that on a full disk neither a backup nor a restore leaves files, and that both
+// name the cause.
 func TestNoRoom(t *testing.T) {
 	needs.Root(t)
 	f := newFixture(t, "berlin")
@@ -376,7 +380,8 @@ func (f *fixture) fill2(contexts int) {
 	}
 }
 
-// TestCutOff: a backup that is ended in the middle leaves nothing under the name, and what was there before stays.
+// TestCutOff checks that an interrupted backup leaves no partial file under its name, and that an
+// earlier file stays.
 func TestCutOff(t *testing.T) {
 	f := newFixture(t, "berlin")
 	file, _ := f.make()
@@ -419,7 +424,8 @@ func TestCutOff(t *testing.T) {
 	}
 }
 
-// TestChallenge: only the key answers, for the node that asked and the one that was asked; a key opens nothing else as a challenge.
+// TestChallenge checks that only the key can answer a challenge, that the answer is bound to both
+// nodes, and that other ciphertexts are not accepted as challenges.
 func TestChallenge(t *testing.T) {
 	key, _ := NewKey()
 	noMatch, _ := NewKey()
@@ -450,7 +456,8 @@ func TestChallenge(t *testing.T) {
 	}
 }
 
-// TestShelf: what comes is kept whole, goes on where it stopped, the newest two stay, and nothing of another node is taken.
+// TestShelf checks that received backups are stored whole, that an upload resumes where it stopped,
+// that the newest two are retained, and that another node's are refused.
 func TestShelf(t *testing.T) {
 	f, other := newFixture(t, "berlin"), newFixture(t, "munich")
 	shelf := NewShelf(t.TempDir(), 2)

@@ -11,8 +11,8 @@ import (
 	"filippo.io/age"
 )
 
-// FuzzOpen: no bytes in place of a backup, before the seal or behind it, make the reader panic, hand out more than the manifest says, or take what
-// is no backup for one.
+// FuzzOpen checks that no input, outside or inside the encryption, makes the reader panic, return
+// more than the manifest says, or accept something that is not a backup.
 func FuzzOpen(f *testing.F) {
 	key, err := NewKey()
 	if err != nil {
@@ -54,7 +54,7 @@ func FuzzOpen(f *testing.F) {
 	})
 }
 
-// FuzzSum: a sum has one form but for the case of its digits.
+// FuzzSum checks that a checksum has only one text form, apart from letter case.
 func FuzzSum(f *testing.F) {
 	f.Add([]byte(strings.Repeat("0f", 32)))
 	f.Add([]byte(strings.Repeat("g", 64)))

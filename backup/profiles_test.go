@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestProfiles: a backup has the profiles that the node uses, those behind links as well; what it does not use is left out and told, and keeps no backup from
-// being made.
+// TestProfiles checks that a backup includes the profiles that the node uses, also through symbolic
+// links. Other files are skipped and reported, and do not prevent the backup.
 func TestProfiles(t *testing.T) {
 	f := newFixture(t, "berlin")
 	elsewhere := filepath.Join(t.TempDir(), "pump")

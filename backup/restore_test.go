@@ -13,7 +13,8 @@ import (
 	"banyan/model"
 )
 
-// TestRestoreToHome: the home directory of a service has hidden files from the beginning, and what root restores there is the service's.
+// TestRestoreToHome restores into a service's home directory, which already has hidden files. Files
+// that root restores there must belong to the service.
 func TestRestoreToHome(t *testing.T) {
 	needs.Root(t)
 	f := newFixture(t, "berlin")
@@ -42,7 +43,8 @@ func TestRestoreToHome(t *testing.T) {
 	}
 }
 
-// TestRestoreAfterCut: what a restore left that was cut off is named, with the keys that lie there, and is not taken for a node.
+// TestRestoreAfterCut checks that the remains of an interrupted restore, including its keys, are
+// named and are not mistaken for a node.
 func TestRestoreAfterCut(t *testing.T) {
 	f := newFixture(t, "berlin")
 	file, _ := f.make()

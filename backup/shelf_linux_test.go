@@ -19,7 +19,7 @@ func unlisted(t *testing.T, dir string, do func()) {
 	}
 	done := make(chan error)
 	go func() {
-		runtime.LockOSThread() // for good: the thread ends with what it may no more
+		runtime.LockOSThread() // never unlocked, so the thread ends along with its reduced privileges
 		header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
 		var may [2]unix.CapUserData
 		err := unix.Capget(&header, &may[0])
@@ -34,7 +34,8 @@ func unlisted(t *testing.T, dir string, do func()) {
 	}
 }
 
-// TestShelfThatCannotBeListed takes nothing: what came would be numbered as the oldest. Backups that cannot be read have their numbers still.
+// TestShelfThatCannotBeListed checks that an unlistable store accepts no backup, which would be
+// numbered as the oldest. Unreadable backups keep their numbers.
 func TestShelfThatCannotBeListed(t *testing.T) {
 	f := newFixture(t, "berlin")
 	shelf := NewShelf(filepath.Join(t.TempDir(), "kept"), 2)

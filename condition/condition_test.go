@@ -49,7 +49,8 @@ func TestConditions(t *testing.T) {
 	}
 }
 
-// TestNamesPath: it is the name that counts, not the word.
+// TestNamesPath checks that only the identifier path counts, not the same word elsewhere in a
+// condition.
 func TestNamesPath(t *testing.T) {
 	for text, want := range map[string]bool{`path.below("/a")`: true, `count > 1 || !(path == "/a")`: true, `message == "path"`: false, `fields.path == 1 && fields["path"] != 2`: false} {
 		if c, err := Parse(text); err != nil || c.NamesPath() != want {
@@ -58,7 +59,7 @@ func TestNamesPath(t *testing.T) {
 	}
 }
 
-// TestWhoAsksSeesNoMore: a condition is decided on what the person may know.
+// TestWhoAsksSeesNoMore checks that a condition is evaluated only on what the user may see.
 func TestWhoAsksSeesNoMore(t *testing.T) {
 	s := trap()
 	s.Shown = func(v model.Value) model.Value {
@@ -86,7 +87,8 @@ func TestWrongConditions(t *testing.T) {
 	}
 }
 
-// TestConditionsThatCostTooMuch: one expression cannot keep a node busy; it ends within a moment, whatever it says, and does not hold.
+// TestConditionsThatCostTooMuch checks that no expression can keep a node busy: an expensive one ends
+// quickly and is false.
 func TestConditionsThatCostTooMuch(t *testing.T) {
 	s := trap()
 	s.Message = strings.Repeat("ab", 1<<20)
@@ -120,7 +122,7 @@ func cpuTime(t *testing.T) time.Duration {
 	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }
 
-// FuzzParse: whatever is given as a condition is refused with a reason, or decides.
+// FuzzParse checks that any text is either refused with a reason or can be evaluated.
 func FuzzParse(f *testing.F) {
 	for _, text := range []string{`severity >= warning`, `fields.a.b["c"][0] == 3u`, `[1, 2].exists(x, x > count)`, `message.matches(source)`, `timestamp(message) < time`, `1/0 == 1`, `""`, `{`,
 		`!(fields.load >= 1) || fields["if.name"] in ["eth3", 2] && source != "x"`, `has(fields.up) && fields.up == true`, `fields.none != null`, `severity < 2.5`,
@@ -158,7 +160,8 @@ func BenchmarkHolds(b *testing.B) {
 	}
 }
 
-// TestQuickIsWhatCELSays: expressions drawn from all that is decided quickly, on values of all types, are what CEL's interpreter says.
+// TestQuickIsWhatCELSays checks that the fast path agrees with CEL's interpreter, for random
+// supported expressions and values of all types.
 func TestQuickIsWhatCELSays(t *testing.T) {
 	needs.Time(t)
 	draw := seedtest.Rand(t)

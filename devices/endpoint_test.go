@@ -27,7 +27,8 @@ func TestParseEndpoint(t *testing.T) {
 	}
 }
 
-// TestZoneIsAName: what follows the % of an address is checked where it is set, and does not fail at each attempt to dial.
+// TestZoneIsAName checks that the zone after an address's % is validated when it is set, instead of
+// failing at each dial.
 func TestZoneIsAName(t *testing.T) {
 	for text, taken := range map[string]bool{"fe80::1%eth0.100": true, "fe80::1%2": true, "::%]x": false, "[fe80::1%a b]:80": false, "::%\n": false} {
 		if e, err := ParseEndpoint("address", text, 53); (err == nil) != taken {

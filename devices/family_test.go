@@ -29,7 +29,8 @@ func (n *node) since(id uint64) model.Time {
 
 var suspended = model.Quality{Level: model.Bad, Reason: model.ReasonParent}
 
-// TestChildrenRestWhileTheirParentIsSilent: nobody waits for what cannot answer, values stay readable, and all come back soon.
+// TestChildrenRestWhileTheirParentIsSilent checks that children are not polled while their parent
+// does not respond, that their values stay readable, and that all resume soon after it does.
 func TestChildrenRestWhileTheirParentIsSilent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := run(t, devices.Config{Random: devicesRandom()})
@@ -106,7 +107,8 @@ func TestChildrenRestWhileTheirParentIsSilent(t *testing.T) {
 	})
 }
 
-// TestPollThatRunsIsBrokenOff: a poll that began before the parent fell silent says nothing about the device.
+// TestPollThatRunsIsBrokenOff checks that a poll that began before the parent stopped responding does
+// not count against the device.
 func TestPollThatRunsIsBrokenOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := run(t, devices.Config{})
@@ -138,7 +140,7 @@ func TestPollThatRunsIsBrokenOff(t *testing.T) {
 	})
 }
 
-// TestStreamsRest: what is suspended does not stream, and streams again afterwards.
+// TestStreamsRest checks that a suspended device stops streaming, and resumes afterwards.
 func TestStreamsRest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := run(t, devices.Config{})
@@ -171,7 +173,8 @@ func TestStreamsRest(t *testing.T) {
 	})
 }
 
-// TestStreamsThatAreSlowToRest: one that has something to finish streams again afterwards, and never twice at once.
+// TestStreamsThatAreSlowToRest checks that a stream that is slow to stop resumes afterwards, and
+// never runs twice at once.
 func TestStreamsThatAreSlowToRest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := run(t, devices.Config{})
@@ -208,7 +211,8 @@ func TestStreamsThatAreSlowToRest(t *testing.T) {
 	})
 }
 
-// TestNoErrorTextNamesAParent: what a device says of itself is read where its parent may be hidden.
+// TestNoErrorTextNamesAParent checks that a device's error never names its parent, which may be
+// hidden from the reader.
 func TestNoErrorTextNamesAParent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := run(t, devices.Config{Random: devicesRandom()})
@@ -229,7 +233,8 @@ func TestNoErrorTextNamesAParent(t *testing.T) {
 	})
 }
 
-// TestParentsThatCannotBe are misconfigurations of those who name them, and of nobody else; they end when the cause does.
+// TestParentsThatCannotBe checks that an invalid parent is a misconfiguration only of the devices
+// that name it, and that it clears with its cause.
 func TestParentsThatCannotBe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := run(t, devices.Config{})
@@ -257,7 +262,7 @@ func TestParentsThatCannotBe(t *testing.T) {
 				t.Errorf("device %d is %s: %q", id, n.state(id), n.why(id))
 			}
 		}
-		// A parent that goes takes its children's polls with it, and says so.
+		// Removing a parent stops its children's polls, and their state says why.
 		n.want(under(5, "orphan", "nobody", time.Second), spec(7, "free", time.Second))
 		pass(5 * time.Second)
 		if n.state(5) != devices.StateMisconfigured {
@@ -272,7 +277,8 @@ func TestParentsThatCannotBe(t *testing.T) {
 	})
 }
 
-// TestNewSettingsOfTheParentDoNotWakeItsChildren: a parent that is started anew is silent until it has answered.
+// TestNewSettingsOfTheParentDoNotWakeItsChildren checks that a restarted parent counts as not
+// responding until it has answered.
 func TestNewSettingsOfTheParentDoNotWakeItsChildren(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := run(t, devices.Config{})

@@ -10,7 +10,8 @@ import (
 	"banyan/internal/needs"
 )
 
-// TestATenthThatHangsMakesNobodyLate: of 2,000 devices every tenth takes its whole timeout at each poll, from the first one on, or from one instant on.
+// TestATenthThatHangsMakesNobodyLate checks that no poll is late when every tenth of 2,000 devices
+// times out at each poll, either from the start or from one moment on.
 func TestATenthThatHangsMakesNobodyLate(t *testing.T) {
 	needs.Time(t)
 	for name, from := range map[string]time.Duration{"from the start": 0, "at once": 30 * time.Second} {

@@ -204,7 +204,7 @@ func (n *node) polls(id uint64) int64 {
 	return n.records[id].Named(devices.VariablePolls).Value.Int64()
 }
 
-// pass lets time pass, and what happens in it end.
+// pass advances time and waits for the resulting work to finish.
 func pass(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
@@ -404,7 +404,7 @@ func TestPollNowIsCancelledWithItsCaller(t *testing.T) {
 		if n.state(1) != devices.StateOK || n.polls(1) != 2 {
 			t.Errorf("a cancelled poll leaves the state %s, polls %d", n.state(1), n.polls(1))
 		}
-		// Of two who wait for one poll, one may give up without taking it from the other.
+		// One of two callers that wait for a poll can give up without cancelling it for the other.
 		d.does(func(ctx context.Context, _ devices.Publisher) error {
 			select {
 			case <-time.After(500 * time.Millisecond):
@@ -665,8 +665,8 @@ func TestReconcile(t *testing.T) {
 	})
 }
 
-// TestNextLifeWaitsForTheLast: settings change while the device hangs, then it is removed and made again; the fake driver panics
-// when two of its lives overlap, and the panic would show as the state failed.
+// TestNextLifeWaitsForTheLast changes a hung device's settings, and then removes and recreates it.
+// The fake driver panics if two of its instances overlap, which would show as the state failed.
 func TestNextLifeWaitsForTheLast(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := run(t, devices.Config{})
@@ -779,7 +779,8 @@ func TestCallAndWrite(t *testing.T) {
 	})
 }
 
-// TestCallWithoutLimit: whose caller sets no limit does not wait for a silent device for ever.
+// TestCallWithoutLimit checks that a call without a deadline does not wait forever for a silent
+// device.
 func TestCallWithoutLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := run(t, devices.Config{})
@@ -857,7 +858,8 @@ func TestStream(t *testing.T) {
 	})
 }
 
-// TestLastWordsOfAStream: what a stream has collected is recorded after the end, on a slow disk too, and nothing that comes later.
+// TestLastWordsOfAStream checks that a stream's buffered data is recorded after it is stopped, even
+// on a slow disk, and that later data is not.
 func TestLastWordsOfAStream(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := run(t, devices.Config{})

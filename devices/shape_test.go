@@ -156,7 +156,8 @@ func TestShapeIsWhatTheDeviceConsistsOf(t *testing.T) {
 	})
 }
 
-// TestRenewOpensAnew: the settings are the same, what they lead to is another.
+// TestRenewOpensAnew checks that a device is reopened when its settings are unchanged but what they
+// refer to has changed.
 func TestRenewOpensAnew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var extra atomic.Bool
@@ -214,7 +215,8 @@ func TestShapesThatCannotBe(t *testing.T) {
 
 func errOf[T any](_ T, err error) error { return err }
 
-// TestShapeThatCannotBeKeptNow: with a full disk the device waits, says why, and runs by itself when there is room.
+// TestShapeThatCannotBeKeptNow checks that on a full disk the device waits with a reason, and starts
+// by itself once there is space.
 func TestShapeThatCannotBeKeptNow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, record, want := runShaped(t, shaped{})
@@ -238,7 +240,8 @@ func TestShapeThatCannotBeKeptNow(t *testing.T) {
 	})
 }
 
-// TestShapeThatIsOwed: a device that became something else while the disk was full publishes nothing, and takes nothing, by indexes that its context does not have.
+// TestShapeThatIsOwed checks that a device whose schema changed while the disk was full neither
+// publishes nor accepts anything by indexes that its context lacks.
 func TestShapeThatIsOwed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, record, want := runShaped(t, learning{})
@@ -265,7 +268,7 @@ func TestShapeThatIsOwed(t *testing.T) {
 	})
 }
 
-// learner is a device that finds out in a poll what it consists of, and after some polls that it is something else.
+// learner is a device that discovers its schema in a poll, and a different one some polls later.
 type learner struct {
 	shapedDevice
 	polls  int
@@ -304,7 +307,8 @@ func (d learning) Open(devices.Settings) (devices.Device, error) {
 	return &learner{shapes: []*model.Schema{&first, &second}, always: d.always}, nil
 }
 
-// TestShapeIsFoundOut: until it is known the context stays as it is, and then it is bound and polled again at once, each time.
+// TestShapeIsFoundOut checks that the context is unchanged until the schema is known, and that each
+// new schema is bound and polled at once.
 func TestShapeIsFoundOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, record, want := runShaped(t, learning{})

@@ -33,7 +33,8 @@ type subscriber struct{ streamer }
 
 func (subscriber) Subscribes() {}
 
-// TestSubscribedValuesAreStaleAfterNewSettings: nothing refreshes or expires them in the new life.
+// TestSubscribedValuesAreStaleAfterNewSettings checks that subscribed values go stale on a restart,
+// since the new instance neither refreshes nor expires them.
 func TestSubscribedValuesAreStaleAfterNewSettings(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := run(t, devices.Config{Random: devicesRandom()})

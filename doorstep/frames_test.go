@@ -19,7 +19,8 @@ func frame(kind, flags byte, length int) []byte {
 	return append([]byte{byte(length >> 16), byte(length >> 8), byte(length), kind, flags, 0, 0, 0, 1}, make([]byte, length)...)
 }
 
-// TestFramesAreCounted however they are cut into reads, and requests of HTTP/1.1 are.
+// TestFramesAreCounted checks that frames are counted however reads split them, and so are HTTP/1.1
+// requests.
 func TestFramesAreCounted(t *testing.T) {
 	var sent bytes.Buffer
 	want := 0.0
@@ -60,8 +61,9 @@ func TestFramesAreCounted(t *testing.T) {
 	}
 }
 
-// TestFramesArePaced: one source sends no more than it may on all its connections, what it is sent pays for its frames, another one does not notice, and
-// who waits ends with the connection.
+// TestFramesArePaced checks that one source's frames are rate-limited across all its connections,
+// that data sent to it earns it frames, that other sources are unaffected, and that a wait ends with
+// the connection.
 func TestFramesArePaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := NewFrames()
@@ -116,7 +118,8 @@ func (reads) SetDeadline(time.Time) error      { return nil }
 func (reads) SetReadDeadline(time.Time) error  { return nil }
 func (reads) SetWriteDeadline(time.Time) error { return nil }
 
-// TestPursesAreForgotten when they are full again: a flood of sources leaves nothing behind.
+// TestPursesAreForgotten checks that token buckets are dropped once they are full again, so that a
+// flood of sources leaves no state.
 func TestPursesAreForgotten(t *testing.T) {
 	f := NewFrames()
 	for i := range 3 * maxBuckets {

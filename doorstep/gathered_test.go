@@ -48,7 +48,8 @@ func selfSigned(t *testing.T) tls.Certificate {
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 }
 
-// What is longer than a record goes out at once, and arrives as it was; after half of it was written nothing is, as nobody could read it.
+// Data longer than a TLS record goes out in one write and arrives intact. After a partial write
+// nothing more is written, since the peer could not decode it.
 func TestRecordsGoOutTogether(t *testing.T) {
 	here, there := net.Pipe()
 	below := &writes{Conn: here}

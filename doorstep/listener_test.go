@@ -43,7 +43,7 @@ type from struct {
 
 func (f from) RemoteAddr() net.Addr { return f.address }
 
-// house is a listener with its doorstep.
+// house is a listener with its connection limiter.
 type house struct {
 	t        *testing.T
 	street   *street
@@ -55,7 +55,7 @@ func newHouse(t *testing.T, cfg Config) *house {
 	return &house{t: t, street: s, listener: New(s, cfg)}
 }
 
-// visit comes from an address, and returns both ends.
+// visit connects from an address, and returns both ends.
 func (h *house) visit(ip string, port int) (visitor net.Conn, pending *Conn) {
 	h.t.Helper()
 	here, there := net.Pipe()
@@ -111,7 +111,8 @@ func TestHoldSuspendsOnlyTheTimeLimit(t *testing.T) {
 	})
 }
 
-// TestTimeIsOver: whoever proves nothing goes after 10 s, and whoever has proved who they are stays.
+// TestTimeIsOver checks that an unauthenticated connection is closed after 10 s, and that an
+// authenticated one stays.
 func TestTimeIsOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHouse(t, Config{})
@@ -142,8 +143,8 @@ func TestTimeIsOver(t *testing.T) {
 	})
 }
 
-// TestWhoComesAloneStays: connections of a few addresses never cost one of another its place, however many come; and the newest of an address is not
-// behind those before it that do nothing.
+// TestWhoComesAloneStays checks that no number of connections from a few addresses evicts one from
+// another address, and that an address's newest connection does not wait behind its idle ones.
 func TestWhoComesAloneStays(t *testing.T) {
 	for _, sources := range []int{1, 3, 15} {
 		t.Run(fmt.Sprint(sources), func(t *testing.T) {
@@ -176,7 +177,8 @@ func TestWhoComesAloneStays(t *testing.T) {
 	}
 }
 
-// TestFullInside: as many as there may be, and the next when one has gone.
+// TestFullInside checks that authenticated connections are admitted up to the limit, and another once
+// one has closed.
 func TestFullInside(t *testing.T) {
 	h := newHouse(t, Config{Most: 2})
 	_, a := h.visit("192.0.2.1", 1)
@@ -194,7 +196,8 @@ func TestFullInside(t *testing.T) {
 	}
 }
 
-// TestBytesWait: what is more than 64 KiB waits for the proof, and ends with the connection, at its deadline, or when it is let in.
+// TestBytesWait checks that a read beyond 64 KiB waits for authentication. The wait ends on close, at
+// the deadline, or on admission.
 func TestBytesWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHouse(t, Config{})
@@ -237,7 +240,8 @@ func TestBytesWait(t *testing.T) {
 	})
 }
 
-// TestOneAtTheBench: greetings are worked on one after the other, and nobody keeps the place: not who sends half of one, nor who leaves.
+// TestOneAtTheBench checks that handshakes are processed one at a time, and that neither a partial
+// handshake nor a closed connection holds the slot.
 func TestOneAtTheBench(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHouse(t, Config{})

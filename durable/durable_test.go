@@ -12,7 +12,8 @@ import (
 	"banyan/internal/needs"
 )
 
-// onDisk does something on a disk that loses what is not fsynced, lets the power go, and looks at what is left.
+// onDisk runs a function on a disk that loses unsynced data, cuts the power, and inspects what is
+// left.
 func onDisk(t *testing.T, seed uint64, plan disk.Plan, do func(dir string) error, look func(dir string)) {
 	t.Helper()
 	needs.Root(t)
@@ -46,8 +47,8 @@ var ways = map[string]func(path string, data []byte) error{
 	"create":  func(path string, data []byte) error { return Create(path, data, 0o600) },
 }
 
-// TestDoneOutlivesACut: what was done without an error is there after each of 20 cuts, in directories that were made for it. It turns red for the planted
-// faults names-not-kept and rename-without-fsync.
+// TestDoneOutlivesACut checks that a successful write survives each of 20 power cuts, along with the
+// directories created for it. The injected bugs names-not-kept and rename-without-fsync make it fail.
 func TestDoneOutlivesACut(t *testing.T) {
 	const content = "a key, or a word that is shown once"
 	for name, write := range ways {
@@ -100,7 +101,8 @@ func TestOldOrNew(t *testing.T) {
 	}
 }
 
-// TestEachStepFails: where any step fails, the caller hears of it, or it is done and outlives a cut. It turns red for the planted fault fsync-tried-again.
+// TestEachStepFails checks that when any step fails, either the caller gets an error or the write
+// survives a power cut. The injected bug fsync-tried-again makes it fail.
 func TestEachStepFails(t *testing.T) {
 	for name, write := range ways {
 		failed := 0

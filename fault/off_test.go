@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestNothingPlanted: an ordinary build has no fault, whatever the environment says.
+// TestNothingPlanted checks that an ordinary build has no injected bug, whatever the environment
+// says.
 func TestNothingPlanted(t *testing.T) {
 	for _, name := range Names() {
 		t.Setenv("BANYAN_FAULT", string(name))
@@ -17,7 +18,7 @@ func TestNothingPlanted(t *testing.T) {
 	}
 }
 
-// TestNothingIsHeard: an ordinary build has no way to what crosses a connection in the clear.
+// TestNothingIsHeard checks that an ordinary build cannot record a connection's plaintext.
 func TestNothingIsHeard(t *testing.T) {
 	t.Setenv("BANYAN_FAULT_HEAR", t.TempDir())
 	conn, other := net.Pipe()

@@ -6,7 +6,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// FuzzParseLevels: levels that are taken are levels, of components that are names.
+// FuzzParseLevels checks that accepted text has only valid levels and component names.
 func FuzzParseLevels(f *testing.F) {
 	for _, seed := range []string{"info", "info,peering=debug", "=", "a=b=c", ",,,", "store.mirror = trace", "off"} {
 		f.Add(seed)

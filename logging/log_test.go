@@ -41,7 +41,8 @@ func levels(t *testing.T, text string) Levels {
 	return l
 }
 
-// TestLevelsChange: loggers that were made before follow, each by the nearest name.
+// TestLevelsChange checks that existing loggers follow a change of levels, each by its closest
+// matching name.
 func TestLevelsChange(t *testing.T) {
 	out := &output{}
 	l := New(Config{Name: "hq", Levels: levels(t, "info"), Output: out})
@@ -134,7 +135,7 @@ func TestParseLevels(t *testing.T) {
 	}
 }
 
-// TestChangesAtOnce: changing beside writers is no race.
+// TestChangesAtOnce checks that changing the configuration does not race with writers.
 func TestChangesAtOnce(t *testing.T) {
 	l := New(Config{Name: "hq", Levels: levels(t, "info"), Output: &output{}})
 	var work sync.WaitGroup

@@ -148,7 +148,7 @@ func TestConvert(t *testing.T) {
 	}
 }
 
-// TestBroken: each broken file is answered with where, what and what to do.
+// TestBroken checks that the error for each broken file gives the location, the problem and a hint.
 func TestBroken(t *testing.T) {
 	files, _ := filepath.Glob("testdata/broken/*.yaml")
 	if len(files) < 12 {

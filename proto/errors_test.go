@@ -57,7 +57,8 @@ func TestErrorsRoundTrip(t *testing.T) {
 	}
 }
 
-// What gRPC says of a connection is told in words for people; what a peer says, and what is of something else, is left as it is.
+// gRPC's connection errors are reworded for users. A peer's errors and unrelated errors are left
+// unchanged.
 func TestBrokenConnectionsAreToldPlainly(t *testing.T) {
 	for message, want := range map[string]string{
 		"error reading from server: EOF": "the connection has ended", "transport is closing": "the connection has ended",

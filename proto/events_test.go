@@ -33,7 +33,8 @@ func copiedEvents() (*model.CountedRange, []model.KeptEvent) {
 	return of, events
 }
 
-// TestEventsOverTheWire: events come as they were, and one that is wrong is told with its bytes and keeps no other one back.
+// TestEventsOverTheWire checks that events round-trip, and that an invalid one is delivered with its
+// bytes without blocking the others.
 func TestEventsOverTheWire(t *testing.T) {
 	of, events := copiedEvents()
 	var packer EventPacker
@@ -72,7 +73,8 @@ func TestEventsOverTheWire(t *testing.T) {
 	}
 }
 
-// FuzzEvents: whatever another node sends as events, what comes of it can be kept, in the order of its numbers, and goes on to the next node as it is.
+// FuzzEvents checks that whatever a peer sends decodes to storable events in sequence order, which
+// can be forwarded unchanged.
 func FuzzEvents(f *testing.F) {
 	of, events := copiedEvents()
 	events[1].Fields = nil
@@ -130,7 +132,8 @@ func FuzzEvents(f *testing.F) {
 	})
 }
 
-// TestCountsThatCannotBe: what another node counts is taken where it has as many events as there are numbers, and for unknown otherwise.
+// TestCountsThatCannotBe checks that a peer's counts are accepted only if they add up to the size of
+// the range, and are otherwise treated as unknown.
 func TestCountsThatCannotBe(t *testing.T) {
 	of, _ := copiedEvents()
 	for _, counts := range [][]uint64{nil, {}, {12}, {8, 0, 0, 0, 11, 0}, {8, 0, 0, 0, 13, 0}, {21, 0, 0, 0, 0, math.MaxUint64}, {8, 0, 0, 0, 12, 0, 0}} {
@@ -142,7 +145,8 @@ func TestCountsThatCannotBe(t *testing.T) {
 	}
 }
 
-// FuzzKeptEvent: an event that a node keeps can be handed to another one, and is there what it was here. One that could not would keep all behind it from coming.
+// FuzzKeptEvent checks that any stored event can be sent to another node unchanged. One that could
+// not would block all later events.
 func FuzzKeptEvent(f *testing.F) {
 	f.Add("host", "message", "link up", []byte("<13>link up"), "port", "x", uint64(7), uint8(1), int64(1), uint64(1))
 	f.Add("", "a", "", []byte{255}, "\x00", "/devices/x:y", uint64(1)<<63, uint8(6), int64(-1), uint64(1)<<62-1)
@@ -167,7 +171,7 @@ func FuzzKeptEvent(f *testing.F) {
 	})
 }
 
-// handOn hands events to another node, and fails where they do not come there as they are.
+// handOn sends events through the wire format, and fails if they change.
 func handOn(t *testing.T, of *model.CountedRange, events []model.KeptEvent) {
 	t.Helper()
 	var packer EventPacker

@@ -12,7 +12,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// TestEveryRepeatedFieldHasALimit reads the descriptors of all that a link carries: a field that can come several times and has no limit is a bomb.
+// TestEveryRepeatedFieldHasALimit checks that every repeated field of a link message has a limit,
+// since one without would allow a memory exhaustion attack.
 func TestEveryRepeatedFieldHasALimit(t *testing.T) {
 	named := map[string]bool{}
 	for _, file := range []protoreflect.FileDescriptor{linkv1.File_banyan_link_v1_link_proto, modelv1.File_banyan_model_v1_model_proto} {
@@ -41,7 +42,8 @@ func TestEveryRepeatedFieldHasALimit(t *testing.T) {
 	}
 }
 
-// TestFieldsThatComeTwice: protobuf adds up what comes twice, so that each half of a bomb would be within its limits.
+// TestFieldsThatComeTwice covers fields that occur twice. Protobuf merges them, so each half of an
+// oversized message could be within the limits.
 func TestFieldsThatComeTwice(t *testing.T) {
 	delta := &linkv1.Delta{}
 	for range 3000 {
@@ -56,7 +58,7 @@ func TestFieldsThatComeTwice(t *testing.T) {
 	}
 }
 
-// TestTooManyOfAField tells by its name what there is too much of.
+// TestTooManyOfAField checks that the error names the field that is over its limit.
 func TestTooManyOfAField(t *testing.T) {
 	delta := &linkv1.Delta{}
 	for range 5000 {

@@ -15,7 +15,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 )
 
-// everyMessage are all messages of this program, by name: they are taken from what is compiled in, so that a new one is tried as soon as it is there.
+// everyMessage returns all of this program's messages by name. They come from the compiled
+// descriptors, so new ones are covered automatically.
 func everyMessage() []protoreflect.MessageType {
 	var all []protoreflect.MessageType
 	protoregistry.GlobalTypes.RangeMessages(func(m protoreflect.MessageType) bool {
@@ -30,8 +31,8 @@ func everyMessage() []protoreflect.MessageType {
 	return all
 }
 
-// FuzzMessages: bytes in place of any message are refused or read, within the limits of what they may unfold into, and what was read is written and read again
-// as the same, with what a later version has said in it.
+// FuzzMessages checks that any bytes for any message are either refused or decoded within the size
+// limits, and that a decoded message round-trips with its unknown fields.
 func FuzzMessages(f *testing.F) {
 	all := everyMessage()
 	names := make([]string, len(all))

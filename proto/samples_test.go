@@ -82,7 +82,8 @@ func drawSamples(t *rapid.T) *Samples {
 	return s
 }
 
-// TestSamplesAgainstGenerated: what is put together by hand is what the generated code reads, and the other way round.
+// TestSamplesAgainstGenerated checks that the hand-written codec and the generated code read each
+// other's output.
 func TestSamplesAgainstGenerated(t *testing.T) {
 	var reused Samples
 	rapid.Check(t, func(t *rapid.T) {

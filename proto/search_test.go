@@ -10,7 +10,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// TestFoundOverTheWire: events of several sources come as they were, in whatever order, and places do.
+// TestFoundOverTheWire checks that events of several sources round-trip in any order, and so do
+// cursors.
 func TestFoundOverTheWire(t *testing.T) {
 	_, events := copiedEvents()
 	other := events[0]
@@ -43,7 +44,8 @@ func TestFoundOverTheWire(t *testing.T) {
 	}
 }
 
-// FuzzSearchResponse: whatever another node answers, what comes of it are events that can be kept, and a place that goes on as it is.
+// FuzzSearchResponse checks that any search response decodes to storable events, and to a cursor that
+// can be forwarded unchanged.
 func FuzzSearchResponse(f *testing.F) {
 	_, events := copiedEvents()
 	raw, err := proto.Marshal(&linkv1.SearchResponse{
@@ -75,7 +77,7 @@ func FuzzSearchResponse(f *testing.F) {
 	})
 }
 
-// FuzzCountResponse: whatever another node has counted, what comes of it goes on as it is.
+// FuzzCountResponse checks that any decoded count response can be forwarded unchanged.
 func FuzzCountResponse(f *testing.F) {
 	class := model.EventClass{Context: model.ContextID{Node: model.NodeID{1}, Number: 7}, Name: "message", Severity: model.SeverityError, Value: "host", Period: -3, Size: -9}
 	others := class

@@ -58,7 +58,7 @@ func laterValue(number protowire.Number) *modelv1.Value {
 	return v
 }
 
-// What a later version says in a type of its own comes out as it came in: alone, as a cell of a table, and as a sample.
+// A value of a type from a later version round-trips: alone, as a table cell, and as a sample.
 func TestLaterValues(t *testing.T) {
 	table := &modelv1.Value{Kind: &modelv1.Value_Table{Table: &modelv1.Table{
 		Columns: []*modelv1.Column{{Name: "known", Type: modelv1.Type_TYPE_INT64}, {Name: "later", Type: 77}},

@@ -34,7 +34,8 @@ func describe(t *testing.T, h *Handler) described {
 	return d
 }
 
-// TestEveryRouteIsDeclaredAndDescribed: what is served, what is in the table of who may, and what is in the document are the same.
+// TestEveryRouteIsDeclaredAndDescribed checks that the served routes, the authorization table and the
+// OpenAPI document all list the same routes.
 func TestEveryRouteIsDeclaredAndDescribed(t *testing.T) {
 	d := describe(t, New(Config{}))
 	served := []string{"GET " + Prefix + "/openapi.json", "GET " + Prefix + "/openapi.yaml"}
@@ -72,7 +73,7 @@ func TestEveryRouteIsDeclaredAndDescribed(t *testing.T) {
 	}
 }
 
-// TestDocumentIsServed to anybody, without a core.
+// TestDocumentIsServed checks that the OpenAPI document is served without authentication or a core.
 func TestDocumentIsServed(t *testing.T) {
 	h := New(Config{Enter: letIn})
 	for form, begins := range map[string]string{"json": "{", "yaml": "components:"} {

@@ -34,7 +34,8 @@ func (r refusing) Count(context.Context, *apiv1.CountRequest) (*apiv1.CountRespo
 	return nil, r.err
 }
 
-// TestRefusalsOfEventsAreDescribed: what the operations on events are refused with stands in the document. A path or a saved search may not be there, and a single log may be slow.
+// TestRefusalsOfEventsAreDescribed checks that the OpenAPI document lists the errors of the event
+// operations: a path or saved search may not exist, and a single log may be slow.
 func TestRefusalsOfEventsAreDescribed(t *testing.T) {
 	needs.Time(t)
 	described := describe(t, New(Config{}))

@@ -43,7 +43,7 @@ func (l oneConnection) Accept() (net.Conn, error) {
 	}
 }
 
-// TestLongCallOverHTTP1: a function takes as long as it takes, whether the call has a body or not.
+// TestLongCallOverHTTP1 checks that a long call is not cut off, with or without a request body.
 func TestLongCallOverHTTP1(t *testing.T) {
 	for name, request := range map[string]string{
 		"without a body": "\r\n", "with an empty body": "Content-Length: 0\r\n\r\n", "with a body": "Content-Type: application/json\r\nContent-Length: 2\r\n\r\n{}",

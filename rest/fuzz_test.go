@@ -13,8 +13,8 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// careful is a core that answers nothing, and looks at what it is asked: a path or address that it gets is one as the tree writes it, or would be
-// refused by the model's parser.
+// careful is a core that returns nothing, and checks that each path or address that it gets is either
+// canonical or invalid to the model's parser.
 type careful struct {
 	Core
 	t *testing.T
@@ -122,7 +122,7 @@ func (c *careful) expected(path, revision string) error {
 	return c.rooted(path)
 }
 
-// FuzzRequest: whatever is sent, the answer is a document or a problem of the caller's making, never one of ours.
+// FuzzRequest checks that any request gets a result or a client error, never a server error.
 func FuzzRequest(f *testing.F) {
 	for _, seed := range [][4]string{
 		{"GET", "/contexts/devices/local", "", ""}, {"GET", "/children/%2F?limit=5&after=a", "", ""}, {"GET", "/watch?address=/a:b&address=c", "", ""},

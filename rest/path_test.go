@@ -61,8 +61,8 @@ func TestPathsInURLs(t *testing.T) {
 	}
 }
 
-// FuzzPathInURL: however a path is written into a URL, what comes out is that path; and whatever is in a URL, what comes out is a path to the
-// model's parser or is none, never another one than people would read there.
+// FuzzPathInURL checks that a path decodes correctly however it is encoded in a URL, and that no URL
+// decodes to a valid path other than the one that it appears to name.
 func FuzzPathInURL(f *testing.F) {
 	for _, seed := range []string{"devices/local", "%2Fdevices%2Flocal", "//a", "a%252Fb", "..%2f..", "a;b", "%", "?x", "#", "a\x00b", "%E2%82%AC"} {
 		f.Add(seed)

@@ -37,7 +37,8 @@ func ask(h http.Handler, method, target string) (*httptest.ResponseRecorder, Pro
 	return answer, p
 }
 
-// TestEveryKindHasAStatus, and the problem has the same words as the error.
+// TestEveryKindHasAStatus checks that each error kind maps to an HTTP status, and that the problem
+// document has the error's text.
 func TestEveryKindHasAStatus(t *testing.T) {
 	for kind := model.KindInternal; !strings.HasPrefix(kind.String(), "kind-"); kind++ {
 		err := &model.Error{
@@ -59,7 +60,8 @@ func TestEveryKindHasAStatus(t *testing.T) {
 	}
 }
 
-// TestProblemsKeepSecrets: the text of an error without a kind, and what was sent, stay where they are.
+// TestProblemsKeepSecrets checks that neither the text of an unclassified error nor the request's
+// content appears in a response.
 func TestProblemsKeepSecrets(t *testing.T) {
 	answer, p := ask(New(Config{Core: fails{err: errors.New("the canary")}, Enter: letIn}), http.MethodGet, Prefix+"/contexts/a")
 	if answer.Code != http.StatusInternalServerError || strings.Contains(answer.Body.String(), "canary") || p.Kind != "internal" {
@@ -76,7 +78,7 @@ func (l later) Unwrap() error { return l.error }
 
 func (later) RetryAfter() time.Duration { return 1500 * time.Millisecond }
 
-// TestEverythingIsAProblem that is not an answer.
+// TestEverythingIsAProblem checks that every failure is returned as a problem document.
 func TestEverythingIsAProblem(t *testing.T) {
 	h := New(Config{Core: fails{}, Enter: func(r *http.Request, _ access.Requirement) (context.Context, error) {
 		switch r.Header.Get("Authorization") {
@@ -129,7 +131,8 @@ func TestEverythingIsAProblem(t *testing.T) {
 	}
 }
 
-// TestUndeclaredOperationAnswersNobody, though it is served.
+// TestUndeclaredOperationAnswersNobody checks that a served operation without a declaration refuses
+// all callers.
 func TestUndeclaredOperationAnswersNobody(t *testing.T) {
 	h := New(Config{Core: fails{}, Enter: letIn})
 	h.mux.HandleFunc("GET /api/v1/forgotten", func(http.ResponseWriter, *http.Request) { t.Error("it answers") })

@@ -30,7 +30,8 @@ func (h *happenings) Tail(_ context.Context, q *apiv1.TailRequest, send func(*ap
 	return model.Errorf(model.KindUnauthenticated, "the session has ended")
 }
 
-// TestTail: before the first event there is an ID from which to go on, each event has its own, and the end has none, so that it does not take the place of the last one.
+// TestTail checks that a resume ID precedes the first event, that each event has its own ID, and that
+// the end has none, so that it does not replace the last one.
 func TestTail(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		core, w := &happenings{}, httptest.NewRecorder()

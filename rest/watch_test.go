@@ -65,8 +65,8 @@ func (r *recorder) text() string {
 	return r.answer.Body.String()
 }
 
-// watching runs a watch in fake time; test gets what it wrote so far whenever it asks.
-// It returns how long the handler ran. The core ends the watch after a minute.
+// watching runs a watch in fake time, and gives test a way to read the output so far. It returns how
+// long the handler ran. The core ends the watch after a minute.
 func watching(t *testing.T, core watches, test func(w *recorder, cancel func())) (lasted time.Duration) {
 	synctest.Test(t, func(t *testing.T) {
 		core.send = make(chan *apiv1.WatchResponse)
@@ -94,7 +94,8 @@ func watching(t *testing.T, core watches, test func(w *recorder, cancel func()))
 	return lasted
 }
 
-// TestEvents: their form, their numbers, and the comments between them where nothing else comes.
+// TestEvents checks the format and IDs of server-sent events, and the keep-alive comments between
+// them.
 func TestEvents(t *testing.T) {
 	watching(t, watches{err: model.Errorf(model.KindUnauthenticated, "the session has ended")}, func(w *recorder, _ func()) {
 		time.Sleep(time.Second)
@@ -115,7 +116,7 @@ func TestEvents(t *testing.T) {
 	})
 }
 
-// TestStreamOfNobody ends, whether its reader says so or takes nothing more.
+// TestStreamOfNobody checks that a stream ends when its client disconnects or stops reading.
 func TestStreamOfNobody(t *testing.T) {
 	lasted := watching(t, watches{}, func(w *recorder, cancel func()) {
 		time.Sleep(time.Second)
@@ -136,7 +137,8 @@ func TestStreamOfNobody(t *testing.T) {
 	}
 }
 
-// TestWatchOfNothing is an ordinary problem, since nothing was sent yet.
+// TestWatchOfNothing checks that a watch that fails before anything is sent returns an ordinary
+// problem document.
 func TestWatchOfNothing(t *testing.T) {
 	send := make(chan *apiv1.WatchResponse)
 	close(send)
@@ -153,7 +155,8 @@ func TestWatchOfNothing(t *testing.T) {
 	}
 }
 
-// FuzzIfMatch: whatever the header says, it names a revision, any, or is refused; and a revision in every form is found again.
+// FuzzIfMatch checks that any If-Match header gives a revision, a wildcard or an error, and that a
+// revision parses in each of its forms.
 func FuzzIfMatch(f *testing.F) {
 	for _, seed := range []string{"", "*", `"7-0123456789abcdef@42"`, `W/"7-0123456789abcdef@42"`, "7-0123456789abcdef@42", `"`, `""`, `"a", "b"`, "W/"} {
 		f.Add(seed)

@@ -13,8 +13,8 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 )
 
-// TestBadFiles compares what is said of each file in testdata/bad with what stands there as `want`: file, line, column, and what to do. With
-// BANYAN_UPDATE=1 it is written there instead, and wants to be read.
+// TestBadFiles compares the errors for each file in testdata/bad with its `want` section: file, line,
+// column and hint. BANYAN_UPDATE=1 rewrites those instead; review the changes.
 func TestBadFiles(t *testing.T) {
 	names, err := filepath.Glob("testdata/bad/*.txtar")
 	if err != nil || len(names) < 24 {
@@ -53,7 +53,7 @@ func badFile(t *testing.T, name string) {
 	}
 }
 
-// told is what is said of the file f.yaml.
+// told returns the errors reported for the file f.yaml.
 func told(t *testing.T, parts map[string][]byte) string {
 	open := func(name string) ([]byte, error) {
 		if source, there := parts[name]; there {

@@ -77,7 +77,8 @@ func TestTemplatesMakeManyOfOne(t *testing.T) {
 	}
 }
 
-// TestSecretsAreKept tries who wins: what is there, what is given, and what is to be renewed.
+// TestSecretsAreKept checks the precedence between existing secrets, given ones, and those to be
+// renewed.
 func TestSecretsAreKept(t *testing.T) {
 	const source = "contexts:\n  /users/a:\n    kind: user\n    settings: {password: {secret: %s}}\n"
 	given := func(name string) (string, bool) { return "canary-secret", name == "known" }
@@ -143,7 +144,7 @@ func TestPruneLeavesWhatFilesDoNotHold(t *testing.T) {
 	}
 }
 
-// TestOwnersGetTheirOwn: what several nodes own is a batch for each.
+// TestOwnersGetTheirOwn checks that contexts of several owners are planned as one batch per owner.
 func TestOwnersGetTheirOwn(t *testing.T) {
 	state := empty()
 	state.put(&Context{Path: model.MustPath("/sites/x/devices"), Kind: state.Kinds["folder"], Owner: "x"})
@@ -235,7 +236,7 @@ func TestSecretsFile(t *testing.T) {
 	}
 }
 
-// FuzzRead: whatever stands in a file, it is read or refused with places, and nothing panics.
+// FuzzRead checks that any file is either read or refused with locations, without a panic.
 func FuzzRead(f *testing.F) {
 	f.Add([]byte(pumps), []byte("name,hall,points,mode\na,b,1,c\n"))
 	f.Add(Write(empty(), model.Root), []byte(""))

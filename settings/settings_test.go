@@ -72,7 +72,7 @@ func (s *State) put(c *Context) *Context {
 	return c
 }
 
-// do does what a plan says, as a node would.
+// do applies a plan, as a node would.
 func (s *State) do(t testing.TB, plan *Plan) {
 	t.Helper()
 	for _, b := range plan.Batches {
@@ -114,7 +114,7 @@ func (s *State) do(t testing.TB, plan *Plan) {
 	}
 }
 
-// shown is what a state says of what files hold, without revisions.
+// shown renders the part of a state that files hold, without revisions.
 func (s *State) shown() string {
 	var all strings.Builder
 	for _, path := range s.paths() {
@@ -149,8 +149,8 @@ func planned(t testing.TB, source []byte, state *State, options Options) *Plan {
 
 func knowsAll(name string) (string, bool) { return "c2VjcmV0" + name[:0], true }
 
-// TestExportAppliedIsEqual makes random nodes over all kinds and types of values: what is written of one and done at an empty one makes it equal, and
-// planned again it changes nothing.
+// TestExportAppliedIsEqual builds random nodes with all kinds and value types. Applying one's export
+// to an empty node must make them equal, and planning it again must change nothing.
 func TestExportAppliedIsEqual(t *testing.T) {
 	needs.Time(t)
 	random := seedtest.Rand(t)
@@ -168,7 +168,7 @@ func TestExportAppliedIsEqual(t *testing.T) {
 		if back := Write(to, model.Root); bodyOf(back) != bodyOf(file) {
 			t.Fatalf("written again\n%s\nwas\n%s", back, file)
 		}
-		other := randomState(random) // and any node becomes it, when what is too much goes
+		other := randomState(random) // with pruning, any other node becomes equal too
 		for path, c := range other.Contexts {
 			if was := from.Contexts[path]; was != nil && was.Kind.Name != c.Kind.Name {
 				delete(other.Contexts, path) // kinds stay

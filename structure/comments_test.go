@@ -9,8 +9,8 @@ import (
 	"banyan/internal/needs"
 )
 
-// TestPackageComments: the first thing that somebody reads of a package is
-// what it owns and what it does not.
+// TestPackageComments checks that each package has a comment that says what it does and what it does
+// not do.
 func TestPackageComments(t *testing.T) {
 	needs.Time(t)
 	docs := map[string][]goFile{} // by folder: the files that carry a package comment
@@ -50,8 +50,8 @@ func commentProblem(file goFile) string {
 	switch {
 	case !strings.HasPrefix(file.doc, begin):
 		return fmt.Sprintf("the package comment does not begin with %q", begin)
-	// Whether it says the right thing only a reader can tell; that it names
-	// no limit at all is seen without one.
+	// Only a reader can judge whether the comment is right, but one that names no limit at all can be
+	// detected.
 	case !containsWord(file.doc, "not", "no", "nothing", "never", "none", "nor"):
 		return "the package comment does not say what the package does not own"
 	}

@@ -17,11 +17,12 @@ import (
 	"banyan/internal/needs"
 )
 
-// decodes are names of functions that make something of foreign bytes or texts; what is called otherwise and does the same is called like this in the next
-// commit. In proto, what turns messages into the model is called ToSomething.
+// decodes matches the names of functions that parse untrusted bytes or text. A decoder with another
+// name should be renamed to match. In proto, the conversions from messages to the model are called
+// ToSomething.
 var decodes = regexp.MustCompile(`^(?i:parse|decode|unmarshal|deserialize)([A-Z0-9_]\w*)?$|^(?i:read)([A-Z]\w*)?$`)
 
-// unfuzzed are decoders that no fuzz function reaches, each with the reason why none has to.
+// unfuzzed lists the decoders that no fuzz test reaches, each with the reason why none is needed.
 var unfuzzed = map[string]string{
 	"tree.Tree.ReadRows":                             "looks variables up by name, and decodes nothing",
 	"backup.ReadHeader":                              "opens a file for readHeader, which is fuzzed",
@@ -175,8 +176,9 @@ func isDecoder(folder string, d *ast.FuncDecl) bool {
 	})
 }
 
-// reached are the keys of all functions that fuzz functions of their own package call, by however many steps: whoever owns a decoder tries it where it
-// lies, with what it promises. A method is taken for called where one of its name is in its package.
+// reached returns the keys of all functions that a fuzz test in their own package calls, directly or
+// indirectly. Each package must fuzz its own decoders against their own guarantees. A method counts
+// as called if its package calls one of that name.
 func reached(all map[string]*function) map[string]bool {
 	methods := map[string][]string{}
 	for key := range all {
@@ -226,7 +228,8 @@ func folderOfKey(key string) string {
 	return key[:slash] + name
 }
 
-// TestEveryDecoderIsFuzzed: whatever makes something of foreign bytes is tried with bytes that nobody thought of. The list is made from the code.
+// TestEveryDecoderIsFuzzed checks that every function that parses untrusted input has a fuzz test.
+// The list of decoders comes from the code.
 func TestEveryDecoderIsFuzzed(t *testing.T) {
 	needs.Time(t)
 	all := readFunctions(t)
@@ -260,7 +263,7 @@ func TestEveryDecoderIsFuzzed(t *testing.T) {
 	t.Logf("%d decoders, %d fuzz functions", decoders, fuzzers)
 }
 
-// TestIsDecoder tries the rule itself, so that it cannot go blind unnoticed.
+// TestIsDecoder tests the rule itself, so that it cannot silently stop matching.
 func TestIsDecoder(t *testing.T) {
 	const source = `package x
 import "io"

@@ -11,10 +11,9 @@ import (
 	"testing"
 )
 
-// TestGeneratedCode holds what can be seen of generated code without making it
-// anew: each .proto source has its Go code, all of that has its source, and it
-// was made by the versions that are pinned. That it is byte for byte what the
-// sources give is checked by `make gen-check`, which builds the generators.
+// TestGeneratedCode checks what it can without regenerating: each .proto source has its Go code, all
+// such code has its source, and it was made by the pinned versions. `make gen-check`, which builds
+// the generators, compares the code byte for byte.
 func TestGeneratedCode(t *testing.T) {
 	pinned := pinnedGenerators(t)
 	sources := map[string]bool{} // path from proto/, to whether Go code of it was seen
@@ -90,7 +89,7 @@ func pinnedGenerators(t *testing.T) map[string]string {
 	}
 }
 
-// head is what generated code says of itself above its package clause.
+// head returns the header of generated code, above its package clause.
 type head struct {
 	source   string
 	versions map[string]string

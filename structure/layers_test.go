@@ -376,7 +376,7 @@ func TestLayers(t *testing.T) {
 	}
 }
 
-// TestForbidden tries the rule itself, so that it cannot go blind unnoticed.
+// TestForbidden tests the rule itself, so that it cannot silently stop matching.
 func TestForbidden(t *testing.T) {
 	tests := []struct {
 		edge
@@ -436,8 +436,8 @@ func TestForbidden(t *testing.T) {
 	}
 }
 
-// TestEveryForbiddenEdgeHasAReason: a rule without a reason is kept until it
-// is in the way, and then dropped by somebody who could not know.
+// TestEveryForbiddenEdgeHasAReason checks that each layering rule has a reason. A rule without one is
+// dropped as soon as it is in somebody's way.
 func TestEveryForbiddenEdgeHasAReason(t *testing.T) {
 	seen := map[string]bool{}
 	for _, from := range folders {

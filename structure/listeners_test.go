@@ -14,8 +14,9 @@ import (
 	"banyan/internal/needs"
 )
 
-// listens lists the files that may open a listener, with the reason. Whatever a node listens on is opened in one place, from a table whose rows have limits
-// for strangers, metrics, and a column in the matrix of certificates.
+// listens lists the files that may open a listener, with the reason. A node opens all its listeners
+// in one place, from a table whose rows have limits for unauthenticated clients, metrics, and a
+// column in the certificate matrix test.
 var listens = map[string]string{
 	"server/internal/core/config/listeners.go":        "opens the rows of the table",
 	"server/internal/admin/system/doctor_offline.go":  "looks whether a port is free, and closes it at once",
@@ -41,7 +42,7 @@ var listens = map[string]string{
 	"topologies/soak/*.go":                            "tries, and is no part of a node",
 }
 
-// opens are the words of the standard library that open a listener.
+// opens lists the standard library's functions that open a listener.
 func opens(imported, name string) bool {
 	switch imported {
 	case "net", "crypto/tls":
@@ -54,7 +55,7 @@ func opens(imported, name string) bool {
 	return false
 }
 
-// openersIn are the words in a file that open listeners.
+// openersIn returns the calls in a file that open listeners.
 func openersIn(name string, source []byte) ([]string, error) {
 	files := token.NewFileSet()
 	parsed, err := parser.ParseFile(files, name, source, parser.SkipObjectResolution)
@@ -96,7 +97,8 @@ func mayListen(name string) bool {
 	return false
 }
 
-// TestListenersAreInTheTable: nothing of the product opens a listener but the one place that opens those of server.Doors.
+// TestListenersAreInTheTable checks that the product opens listeners only in the one place that opens
+// those of server.Doors.
 func TestListenersAreInTheTable(t *testing.T) {
 	needs.Time(t)
 	seen := 0

@@ -34,9 +34,8 @@ type goFile struct {
 	generated bool     // it carries the line "Code generated ... DO NOT EDIT."
 }
 
-// readModule reads all Go files of the module. The files are parsed, rather
-// than the Go tool asked, so that files behind a build tag count as well:
-// planted faults and other systems' code are held to the same rules.
+// readModule reads all Go files of the module. It parses them instead of asking the Go tool, so that
+// files behind build tags count too: injected bugs and other systems' code follow the same rules.
 func readModule(t *testing.T) []goFile {
 	t.Helper()
 	parsed.Lock()

@@ -46,7 +46,8 @@ func read(source string) (*Reader, []string) {
 	return r, names
 }
 
-// TestProblems: what is wrong with the form of a file is told with its place, all of it, and with a remedy.
+// TestProblems checks that all structural errors in a file are reported, each with its location and a
+// hint.
 func TestProblems(t *testing.T) {
 	for source, want := range map[string]string{
 		"":                                     "x.yaml:1:1: the file is empty (begin with `names:`)",

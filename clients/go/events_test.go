@@ -24,7 +24,8 @@ func watched(write func(*io.PipeWriter), take func()) (events []string, err erro
 
 func say(to io.Writer, text string) { _, _ = io.WriteString(to, text) }
 
-// TestSilentStreamIsDead: a stream that says now and then that it lives goes on, however long whoever reads takes; one that says nothing ends.
+// TestSilentStreamIsDead checks that a stream with regular keep-alives continues however slow its
+// reader is, and that a silent one ends.
 func TestSilentStreamIsDead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
@@ -45,7 +46,8 @@ func TestSilentStreamIsDead(t *testing.T) {
 	})
 }
 
-// TestStreamThatBreaks in the middle of a line ends with what broke it, not with the half of an event.
+// TestStreamThatBreaks checks that a stream that breaks mid-line ends with the error, not with a
+// partial event.
 func TestStreamThatBreaks(t *testing.T) {
 	broken := errors.New("connection reset")
 	events, err := watched(func(to *io.PipeWriter) {

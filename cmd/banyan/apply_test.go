@@ -95,7 +95,7 @@ func (n *fileNode) banyanReads(input string, code int, args ...string) string {
 	return out.String() + errs.String()
 }
 
-// holds is what the node's own contexts are, without what differs between any two nodes.
+// holds describes the node's own contexts, without the details that differ between nodes.
 func (n *fileNode) holds() string {
 	var all []string
 	contexts, _ := n.Tree().Snapshot(model.Root)
@@ -157,8 +157,8 @@ func (everything) Write(context.Context, int, model.Value, devices.Publisher) er
 
 func (everything) Close() error { return nil }
 
-// TestExportedAndAppliedNodesAreEqual makes random trees at real nodes, over all kinds and types of values, and has an empty node become the same by a
-// file, again and again.
+// TestExportedAndAppliedNodesAreEqual repeatedly builds random trees on real nodes, with all kinds
+// and value types, and checks that applying the exported file makes an empty node equal.
 func TestExportedAndAppliedNodesAreEqual(t *testing.T) {
 	needs.Time(t)
 	t.Setenv("BANYAN_CONFIG", t.TempDir())
@@ -321,7 +321,8 @@ func someValue(random *rand.Rand, t model.Type) model.Value {
 	return model.TableValue(table)
 }
 
-// thousand is a file that makes 1,000 devices of one template and a list beside it. The row bad, where it is one, has a value that the kind refuses.
+// thousand returns a file that creates 1,000 devices from one template and a list. If bad is a row
+// number, that row has a value that the kind refuses.
 func (n *fileNode) thousand(bad int) string {
 	n.t.Helper()
 	var rows strings.Builder
@@ -366,7 +367,8 @@ func TestApplyThatFailsChangesNothing(t *testing.T) {
 	t.Logf("1,000 devices applied in %s, and found equal in %s", took, time.Since(again))
 }
 
-// TestTwoPeopleApply: what somebody else changed after the file was compared is told, and not overwritten.
+// TestTwoPeopleApply checks that a change made by another user after the file was compared is
+// reported, not overwritten.
 func TestTwoPeopleApply(t *testing.T) {
 	needs.Time(t)
 	t.Setenv("BANYAN_CONFIG", t.TempDir())
@@ -408,8 +410,8 @@ func TestTwoPeopleApply(t *testing.T) {
 	n.banyan(0, "diff", mine)
 }
 
-// TestApplySurvivesKills kills nodes with kill -9 while a thousand devices are applied: all of them are there afterwards, or none; and all that were
-// confirmed.
+// TestApplySurvivesKills kills nodes with kill -9 while a thousand devices are applied. Afterwards
+// all or none must exist, and all if the apply was confirmed.
 func TestApplySurvivesKills(t *testing.T) {
 	needs.Time(t)
 	t.Setenv("BANYAN_CONFIG", t.TempDir())
@@ -461,7 +463,7 @@ func (n *fileNode) serve(config string) (kill func(), address string) {
 	if err := command.Start(); err != nil {
 		n.t.Fatal(err)
 	}
-	kill = sync.OnceFunc(func() { // who comes second waits until it is gone, too
+	kill = sync.OnceFunc(func() { // a second caller also waits until it has exited
 		_ = command.Process.Signal(syscall.SIGKILL)
 		_ = command.Wait()
 	})

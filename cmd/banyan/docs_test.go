@@ -77,7 +77,7 @@ func runPage(t *testing.T, page string) bool {
 	return true
 }
 
-// step is a command of a page, or a file.
+// step is a command on a page, or a file to write.
 type step struct {
 	line    int
 	command string
@@ -195,7 +195,7 @@ func startShell(t *testing.T) *shell {
 
 const endMark = "--- end of the command ---"
 
-// do does one step and compares.
+// do runs one step and compares its output.
 func (s *shell) do(t *testing.T, step step) bool {
 	t.Helper()
 	if step.file != "" {
@@ -246,7 +246,7 @@ func matches(want []string, printed string) bool {
 		}
 		parts := strings.Split(line, "...")
 		for i := range parts {
-			// Columns move with what stands in them.
+			// Column widths depend on their contents.
 			parts[i] = regexp.MustCompile(`\\? {2,}`).ReplaceAllString(regexp.QuoteMeta(parts[i]), ` {2,}`)
 		}
 		pattern.WriteString(strings.Join(parts, ".*") + `\n`)

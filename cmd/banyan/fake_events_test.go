@@ -7,7 +7,8 @@ import (
 	"banyan/proto/apiv1/apiv1connect"
 )
 
-// fakeEvents leaves out what is noise. To /old it answers as a node does that does not count.
+// fakeEvents is an event service that drops noise. For /old it answers like a node that does not
+// report counts.
 type fakeEvents struct {
 	apiv1connect.UnimplementedEventServiceHandler
 }

@@ -25,8 +25,8 @@ import (
 
 const fakePassword = "open sesame"
 
-// fakeNode is a node that does what a real one would not do at the wish of a test: answer late or never, end sessions, and tell what no
-// parser lets through.
+// fakeNode is a node that misbehaves on request: it answers late or never, ends sessions, and sends
+// data that a real node's parsers would reject.
 type fakeNode struct {
 	apiv1connect.UnimplementedTreeServiceHandler
 	server *httptest.Server
@@ -113,7 +113,7 @@ func (f fakeSessions) Who(context.Context, *apiv1.WhoRequest) (*apiv1.WhoRespons
 	return &apiv1.WhoResponse{Name: "alice", Node: "hq"}, nil
 }
 
-// lose ends a request that was done without an answer, as a line that breaks does.
+// lose ends an executed request without a response, as a broken connection does.
 func (f *fakeNode) lose() { panic(http.ErrAbortHandler) }
 
 // forget ends all sessions.
@@ -233,7 +233,7 @@ func (f *fakeNode) Call(ctx context.Context, q *apiv1.CallRequest) (*apiv1.CallR
 	return &apiv1.CallResponse{Via: []string{"berlin"}}, nil
 }
 
-// discovered is what a subnet with an evil machine in it looks like.
+// discovered is the discovery result for a subnet with a malicious host.
 func (f *fakeNode) discovered() *apiv1.CallResponse {
 	text := structpb.NewStringValue
 	list := func(values ...*structpb.Value) *structpb.Value {
@@ -290,7 +290,7 @@ func (f *fakeNode) Watch(ctx context.Context, q *apiv1.WatchRequest, to *connect
 	return ctx.Err()
 }
 
-// sendHalf is a backup that breaks off in the middle; with events nothing comes any more.
+// sendHalf sends a backup that breaks off halfway. With events, it stalls instead.
 func (f *fakeNode) sendHalf(to http.ResponseWriter, q *http.Request) {
 	to.Header().Set("Content-Length", "4711")
 	_, _ = to.Write(make([]byte, 2000))

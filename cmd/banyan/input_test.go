@@ -19,7 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// waitedFor is an input that nothing ever comes from.
+// waitedFor is an input that blocks forever.
 type waitedFor struct{ began chan struct{} }
 
 func (w waitedFor) Read([]byte) (int, error) {
@@ -78,7 +78,8 @@ func TestInterruptedInput(t *testing.T) {
 	}
 }
 
-// TestInterruptedPassword: Ctrl-C ends the question for a password, and the terminal shows again what is typed.
+// TestInterruptedPassword checks that Ctrl-C ends the password prompt and restores the terminal's
+// echo.
 func TestInterruptedPassword(t *testing.T) {
 	outside, inside := openTerminal(t)
 	command := exec.CommandContext(t.Context(), "banyan", "login", "127.0.0.1:1", "--name", "alice")
@@ -119,7 +120,7 @@ func TestInterruptedPassword(t *testing.T) {
 	}
 }
 
-// openTerminal is a terminal from outside, where somebody types, and from inside.
+// openTerminal returns both ends of a pseudo-terminal: the user's and the program's.
 func openTerminal(t *testing.T) (outside, inside *os.File) {
 	t.Helper()
 	outside, err := os.OpenFile("/dev/ptmx", os.O_RDWR|syscall.O_NOCTTY, 0)

@@ -19,7 +19,8 @@ import (
 	"banyan/server"
 )
 
-// TestNotify: a node that is started as a service says when it is ready, that it lives, and that it stops.
+// TestNotify checks that a node run as a service reports readiness, watchdog keep-alives and
+// shutdown.
 func TestNotify(t *testing.T) {
 	needs.Time(t)
 	dir := t.TempDir()
@@ -75,7 +76,7 @@ func TestNotify(t *testing.T) {
 	}
 }
 
-// TestWatchdogOfAHungNode: no sign of life is given for a node that gives none.
+// TestWatchdogOfAHungNode checks that no watchdog keep-alive is sent for a hung node.
 func TestWatchdogOfAHungNode(t *testing.T) {
 	socket := filepath.Join(needs.SocketDir(t), "notify")
 	listener, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: socket, Net: "unixgram"})

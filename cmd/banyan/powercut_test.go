@@ -20,14 +20,15 @@ import (
 	"banyan/internal/seedtest"
 )
 
-// outage is a machine on which one command is done, and then the power goes.
+// outage is a machine that runs one command and then loses power.
 type outage struct {
 	*testing.T
 	disk *disk.Disk
 	dir  string
 }
 
-// do runs a command on the disk. It reports whether that was confirmed before the power went, and what was said.
+// do runs a command on the disk. It returns whether the command was confirmed before the power cut,
+// and its output.
 func (o *outage) do(plan disk.Plan, arguments ...string) (confirmed bool, out string) {
 	needs.Root(o)
 	o.Helper()
@@ -69,8 +70,9 @@ func (o *outage) starts(from, password string) {
 	}
 }
 
-// TestConfirmedOutlivesAPowerCut lets the power go before any step of making a node, backing it up and restoring it, and right after: what the command
-// had said is done is there, whole, in directories that it made for that; a node starts without a hand.
+// TestConfirmedOutlivesAPowerCut cuts the power at a random step of creating, backing up and
+// restoring a node, and right afterwards. Whatever the command confirmed must be complete, including
+// the directories that it created, and the node must start without repair.
 func TestConfirmedOutlivesAPowerCut(t *testing.T) {
 	needs.Time(t)
 	t.Setenv("BANYAN_CONFIG", t.TempDir())

@@ -8,7 +8,8 @@ import (
 	"banyan/cmd/banyan/internal/admin"
 )
 
-// TestFetchDir: a backup is fetched into the home directory of a service, whose user may write nowhere else, and beside a directory that is not there yet.
+// TestFetchDir checks that a backup is fetched into a service's home directory, whose user may write
+// nowhere else, and next to a directory that does not exist yet.
 func TestFetchDir(t *testing.T) {
 	home := t.TempDir()
 	missing := filepath.Join(home, "nodes", "berlin")

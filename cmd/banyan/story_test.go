@@ -44,8 +44,8 @@ var storyCommands = map[string]func(*testscript.TestScript, bool, []string){
 	"take": takeOutput,
 }
 
-// TestStories tells what people do, in processes of their own: those in testdata/fake with a node that misbehaves on purpose, those in
-// testdata/real with real ones.
+// TestStories runs scripted user sessions in separate processes: those in testdata/fake against a
+// deliberately misbehaving node, and those in testdata/real against real nodes.
 func TestStories(t *testing.T) {
 	needs.Time(t)
 	t.Run("fake", func(t *testing.T) {
@@ -81,7 +81,7 @@ func runRealStories(t *testing.T, dir string) {
 	}})
 }
 
-// strangersCA is the root of a node that is none of the test's.
+// strangersCA returns the root CA of a node unrelated to the test.
 func strangersCA(e *testscript.Env) []byte {
 	dir := filepath.Join(e.WorkDir, "stranger")
 	_, made := pki.Create(dir, "stranger", time.Now())
@@ -92,7 +92,7 @@ func strangersCA(e *testscript.Env) []byte {
 	return pem
 }
 
-// surroundings keep the environment of who runs the tests out.
+// surroundings isolates a story from the environment of the user who runs the tests.
 func surroundings(e *testscript.Env) error {
 	e.Setenv("BANYAN_CONFIG", filepath.Join(e.WorkDir, "config"))
 	for _, name := range []string{"BANYAN_NET", "BANYAN_NODE", "BANYAN_USER", "BANYAN_PROFILE", "HTTPS_PROXY", "https_proxy"} {
@@ -139,8 +139,9 @@ func expectCode(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// untilDone is `until login FILE ARGS...`: banyan login with the password in FILE, or `until matches PATTERN PROGRAM ARGS...`: the program
-// prints a line that matches. Either comes true within a minute: another process can only be asked again, and `within` is for what has to be soon.
+// untilDone is `until login FILE ARGS...`, which retries banyan login with the password in FILE, or
+// `until matches PATTERN PROGRAM ARGS...`, which retries a program until it prints a matching line.
+// Either must succeed within a minute. Use `within` for tighter time limits.
 func untilDone(ts *testscript.TestScript, _ bool, args []string) {
 	try := func() error {
 		login := exec.Command("banyan", append([]string{"login"}, args[2:]...)...)
@@ -179,7 +180,8 @@ func terminate(ts *testscript.TestScript, _ bool, _ []string) {
 	}
 }
 
-// agree is `agree PROFILE ADDRESS...`: what banyan prints and what a plain JSON client is told are the same, field by field.
+// agree is `agree PROFILE ADDRESS...`: banyan's output must equal a plain JSON client's response,
+// field by field.
 func agree(ts *testscript.TestScript, _ bool, args []string) {
 	var p cli.Profile
 	ts.Check(json.Unmarshal([]byte(ts.ReadFile(filepath.Join("config", args[0]+".json"))), &p))

@@ -6,8 +6,8 @@ import (
 	"github.com/miekg/dns"
 )
 
-// FuzzRead gives packets to what looks for the answer to a question, and judges what is one. Nothing panics, and nothing is an answer
-// that bears another number.
+// FuzzRead feeds arbitrary packets to the code that matches and evaluates responses. Nothing may
+// panic, and a packet with another ID is never accepted.
 func FuzzRead(f *testing.F) {
 	o := options{name: "www.example.org.", recordType: dns.TypeA, rcode: "NOERROR", expected: []string{"192.0.2.1"}, exactly: true}
 	q := query{options: &o}

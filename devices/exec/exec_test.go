@@ -83,7 +83,7 @@ func with(program, points string, more ...any) devices.Settings {
 	return s
 }
 
-// TestPrograms holds what each way of behaving gives. That the timeout is kept is what devicetest.Poll checks.
+// TestPrograms checks the result of each program behaviour. devicetest.Poll checks the timeout.
 func TestPrograms(t *testing.T) {
 	needs.Time(t)
 	t.Cleanup(func() { goleak.VerifyNone(t) })
@@ -190,8 +190,9 @@ func running(t *testing.T, text string) []string {
 	return found
 }
 
-// TestNothingIsLeftBehind: some eighty children, half of them in sessions of their own, one without environment, and children that go on forking while they are killed, all
-// end with the run: after a success and after a timeout.
+// TestNothingIsLeftBehind checks that all child processes end with the run, after a success and after
+// a timeout: about eighty children, half in their own sessions, one without an environment, and some
+// that keep forking while they are killed.
 func TestNothingIsLeftBehind(t *testing.T) {
 	needs.Time(t)
 	t.Cleanup(func() { goleak.VerifyNone(t) })
@@ -225,7 +226,7 @@ sleep 0.2; echo a=1`
 	}
 }
 
-// TestPathTricks: what may not run does not, each time for the right reason, and leaves no trace of having run.
+// TestPathTricks checks that forbidden programs are refused for the right reason, and never run.
 func TestPathTricks(t *testing.T) {
 	needs.Root(t)
 	base := t.TempDir()
@@ -347,7 +348,8 @@ func TestTimeoutDoesNotWaitForCleanup(t *testing.T) {
 	}
 }
 
-// TestPlaces: no more programs run at once than there are places, and who gets none in time is told.
+// TestPlaces checks that no more programs run at once than there are slots, and that a poll that gets
+// no slot in time says so.
 func TestPlaces(t *testing.T) {
 	t.Cleanup(func() { goleak.VerifyNone(t) })
 	dir := t.TempDir()

@@ -26,7 +26,7 @@ func write(t *testing.T, file, text string) {
 	}
 }
 
-// TestPluginResultsAreNeverDeviceFailures holds what each way of ending gives.
+// TestPluginResultsAreNeverDeviceFailures checks the result of each way in which a plugin can exit.
 func TestPluginResultsAreNeverDeviceFailures(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string][]string{

@@ -7,8 +7,8 @@ import (
 	"banyan/model"
 )
 
-// benchmark measures the way from a datagram to the sums. Beside the time on the wall it tells that of the processor, which other programs on the machine do not
-// lengthen; the work of the collector of memory is in it.
+// benchmark measures the path from a datagram to the sums. Besides wall time it reports CPU time,
+// which includes garbage collection and is unaffected by other programs.
 func benchmark(b *testing.B, datagrams [][]byte, records int) {
 	c := newCollector(partSource|partDestination|partProtocol|partDestinationPort, 1000)
 	at := model.TimeOf(now())

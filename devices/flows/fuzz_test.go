@@ -40,7 +40,7 @@ func FuzzDatagram(f *testing.F) {
 	})
 }
 
-// FuzzGroupBy: what is taken names something to group by.
+// FuzzGroupBy checks that an accepted setting names something to group by.
 func FuzzGroupBy(f *testing.F) {
 	for _, seed := range []string{"source,destination", "exporter", " input , output", "", ",", "source,,"} {
 		f.Add(seed)

@@ -50,7 +50,8 @@ func TestSequence(t *testing.T) {
 	}
 }
 
-// TestMissed: what the exporters number and never arrives is counted, by the unit that they number.
+// TestMissed checks that gaps in an exporter's sequence numbers are counted, in the unit that it
+// numbers.
 func TestMissed(t *testing.T) {
 	all := someFlows(seeded(t), 300, false)
 	for _, c := range []struct {
@@ -99,7 +100,8 @@ func TestTemplatesLate(t *testing.T) {
 	}
 }
 
-// TestWaitingIsBounded: whoever sends records without templates gets no more than a part of the room.
+// TestWaitingIsBounded checks that an exporter that sends records without templates gets only a share
+// of the buffer.
 func TestWaitingIsBounded(t *testing.T) {
 	data := netFlow9(someFlows(seeded(t), 1, false))[1]
 	c := newCollector(usual, 10)
@@ -114,7 +116,8 @@ func TestWaitingIsBounded(t *testing.T) {
 	}
 }
 
-// TestTemplatesAreBounded: an exporter gets no more templates than it may have, those that it has stay good, and old ones make room.
+// TestTemplatesAreBounded checks that an exporter's templates are limited, that its existing ones
+// stay valid, and that old ones are evicted.
 func TestTemplatesAreBounded(t *testing.T) {
 	datagrams := netFlow9(someFlows(seeded(t), 10, false))
 	c := newCollector(usual, 10)
@@ -138,7 +141,8 @@ func TestTemplatesAreBounded(t *testing.T) {
 	}
 }
 
-// TestExportersAreBounded: a flood from made-up addresses takes no place from those who send flow records.
+// TestExportersAreBounded checks that a flood from spoofed addresses does not displace real
+// exporters.
 func TestExportersAreBounded(t *testing.T) {
 	good, bad := netFlow5(someFlows(seeded(t), 1, false), 0)[0], netFlow5(nil, 0)
 	if len(bad) != 0 {
@@ -178,7 +182,8 @@ func TestExportersAreBounded(t *testing.T) {
 	}
 }
 
-// TestGroupsAreBounded: with more groups than fit the totals stay exact, and the greatest groups are told apart.
+// TestGroupsAreBounded checks that with too many groups the totals stay exact, and the largest groups
+// stay separate.
 func TestGroupsAreBounded(t *testing.T) {
 	w := newWindow(usual, 10)
 	const all = 3 * maxGroups

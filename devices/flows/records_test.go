@@ -12,7 +12,8 @@ import (
 	"banyan/model"
 )
 
-// TestRecords reads single records that were written by hand, and compares what is told of them with what stands beside them in testdata/records.
+// TestRecords decodes single hand-written records in testdata/records, and compares them with the
+// expected events beside them.
 func TestRecords(t *testing.T) {
 	for name, datagram := range map[string]func(testing.TB, string) []byte{"netflow5": record5, "netflow9": recordOf9, "ipfix": recordOfIPFIX, "sflow": recordOfSFlow} {
 		t.Run(name, func(t *testing.T) {

@@ -66,7 +66,7 @@ func run(t testing.TB, settings devices.Settings) *running {
 	return r
 }
 
-// listens tells whether somebody has the port, without taking it away from who wants it.
+// listens reports whether the port is in use, without binding it.
 func listens(address string) bool {
 	_, port, _ := net.SplitHostPort(address)
 	return socketsAt(port) != ""
@@ -144,7 +144,8 @@ func framed(c conversation, size int) []byte {
 	return append(w, make([]byte, 14+size-len(w))...)
 }
 
-// TestSoftflowd: what a real exporter tells of a recording is what was put into it.
+// TestSoftflowd checks that the flows that a real exporter reports for a packet capture match its
+// contents.
 func TestSoftflowd(t *testing.T) {
 	softflowd := needs.Program(t, "softflowd")
 	recording := writeRecording(t)

@@ -59,7 +59,8 @@ func TestEnd(t *testing.T) {
 	}
 }
 
-// TestFullDisk: while nothing can be recorded the sums grow on, and nothing is missing afterwards. What cannot be recorded at the end is counted.
+// TestFullDisk checks that the sums keep growing while nothing can be recorded, so that nothing is
+// lost. Whatever is still unrecorded at the end is counted.
 func TestFullDisk(t *testing.T) {
 	needs.Time(t)
 	r := run(t, devices.Settings{"window": model.Duration(time.Second)})
@@ -84,7 +85,8 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-// TestTaken: a port that another program has is told by the stream and by each poll, until it is free.
+// TestTaken checks that the stream and each poll report a port in use by another program, until it is
+// free.
 func TestTaken(t *testing.T) {
 	other, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {
@@ -128,7 +130,7 @@ func TestKernelLoss(t *testing.T) {
 		_, port, _ := net.SplitHostPort(r.address)
 		return queued(port) == 0
 	})
-	r.send(datagram) // with which the kernel tells how many it has dropped
+	r.send(datagram) // with this one, the kernel reports how many it has dropped
 	waittest.Until(t, "the numbers add up", func() bool { c := r.counts(); return c.received+c.lostByKernel == all+1 })
 	if r.counts().lostByKernel == 0 {
 		t.Error("nothing was lost")

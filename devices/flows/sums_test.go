@@ -11,7 +11,7 @@ import (
 
 var router = netip.MustParseAddr("203.0.113.1")
 
-// seeded is a source of numbers that can be had again.
+// seeded returns a reproducible random source.
 func seeded(t testing.TB) *rand.Rand {
 	return seedtest.Rand(t)
 }

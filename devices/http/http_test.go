@@ -130,7 +130,7 @@ func TestCertificateDays(t *testing.T) {
 	}
 }
 
-// TestPhases: a server that waits in each phase; the figures show which, and add up to the whole.
+// TestPhases delays each phase in turn. The timings must show which, and add up to the total.
 func TestPhases(t *testing.T) {
 	wait := 500 * time.Millisecond
 	server := httptest.NewUnstartedServer(nethttp.HandlerFunc(func(w nethttp.ResponseWriter, _ *nethttp.Request) {

@@ -29,7 +29,7 @@ func newAway(t *testing.T, name string, more ...any) *away {
 	return a
 }
 
-// goes leaves something else in the folder's place, and returns what brings it back.
+// goes replaces the folder with something else, and returns a function that restores it.
 func (a *away) goes(leave func() error) (back func()) {
 	a.t.Helper()
 	rename(a.t, a.folder, a.folder+".away")
@@ -76,7 +76,8 @@ func (a *away) round(f *follower, want string) {
 	}
 }
 
-// TestStartWithoutFolder: what was read stays known where the folder is away at a start.
+// TestStartWithoutFolder checks that read positions are preserved if the folder is missing at
+// startup.
 func TestStartWithoutFolder(t *testing.T) {
 	for _, name := range []string{"app.log", "*.log"} {
 		a := newAway(t, name, "from_beginning", true)
@@ -101,7 +102,8 @@ func TestStartWithoutFolder(t *testing.T) {
 	}
 }
 
-// TestStartWithoutWhatALinkLeadsTo: a log that lies elsewhere is not read a second time where that place comes later than the node.
+// TestStartWithoutWhatALinkLeadsTo checks that a log behind a symbolic link is not read again if its
+// target appears only after the node starts.
 func TestStartWithoutWhatALinkLeadsTo(t *testing.T) {
 	a := newAway(t, "app.log", "from_beginning", true)
 	disk := filepath.Join(t.TempDir(), "disk")
@@ -120,7 +122,8 @@ func TestStartWithoutWhatALinkLeadsTo(t *testing.T) {
 	a.round(a.follow(), "1|2")
 }
 
-// TestCutOffWithoutFolder: a file that was copied and cut off while its folder is away is looked for until that is back.
+// TestCutOffWithoutFolder checks that a file that was copied and truncated while its folder was
+// missing is searched for until the folder returns.
 func TestCutOffWithoutFolder(t *testing.T) {
 	a := newAway(t, "app.log", "from_beginning", true)
 	path := filepath.Join(a.folder, "app.log")
@@ -138,7 +141,8 @@ func TestCutOffWithoutFolder(t *testing.T) {
 	a.round(f, "1|2|3")
 }
 
-// TestFirstLookWithoutFolder: what is in a folder that could not be listed at the very first start was there before.
+// TestFirstLookWithoutFolder checks that files in a folder that could not be listed at the very first
+// start count as pre-existing.
 func TestFirstLookWithoutFolder(t *testing.T) {
 	for _, name := range []string{"app.log", "*.log"} {
 		a := newAway(t, name)
@@ -157,7 +161,8 @@ func TestFirstLookWithoutFolder(t *testing.T) {
 	}
 }
 
-// TestLookWithoutFolder: files that are followed are not taken for gone when their folder cannot be listed.
+// TestLookWithoutFolder checks that followed files are not treated as deleted when their folder
+// cannot be listed.
 func TestLookWithoutFolder(t *testing.T) {
 	for _, name := range []string{"app.log", "*.log"} {
 		a := newAway(t, name, "from_beginning", true)

@@ -36,7 +36,7 @@ func truncate(t testing.TB, path string) {
 	}
 }
 
-// marked waits until something was kept, so that the next start is not the first.
+// marked waits until a position is stored, so that the next start is not the first.
 func marked(t testing.TB, r *devicetest.Recorder) {
 	t.Helper()
 	waittest.Until(t, "a mark", func() bool { mark, _ := r.Mark(t.Context()); return mark != nil })
@@ -78,7 +78,8 @@ func TestFromBeginning(t *testing.T) {
 	}
 }
 
-// TestLater: a file that comes later is read from its beginning, also when it came and was rotated while nobody looked.
+// TestLater checks that a new file is read from its beginning, even if it was created and rotated
+// while the device was stopped.
 func TestLater(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "app.log")
@@ -101,7 +102,8 @@ func TestLater(t *testing.T) {
 	expect(t, r, "1|2|3")
 }
 
-// TestOrder: what was rotated several times while nobody looked is read in the order in which it was written.
+// TestOrder checks that files rotated several times while the device was stopped are read in the
+// order of writing.
 func TestOrder(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "app.log")
@@ -123,7 +125,7 @@ func TestOrder(t *testing.T) {
 	expect(t, r, "1|2|3|4|5")
 }
 
-// TestLastLine: a line without an end is taken when its file was rotated away or deleted.
+// TestLastLine checks that an unterminated last line is recorded once its file is rotated or deleted.
 func TestLastLine(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "app.log")
@@ -134,7 +136,7 @@ func TestLastLine(t *testing.T) {
 	expect(t, r, "1")
 	rename(t, path, path+".1")
 	expect(t, r, "1|2")
-	write(t, path+".1", " late\n") // by who does not know yet
+	write(t, path+".1", " late\n") // by a writer that has not reopened its file yet
 	expect(t, r, "1|2| late")
 	write(t, path, "3\n4")
 	expect(t, r, "1|2| late|3")
@@ -173,7 +175,8 @@ func TestCopyTruncate(t *testing.T) {
 	}
 }
 
-// TestCopyTruncateUnderLoad: no line comes twice, and all come that logrotate has not cut off between its copy and its cut.
+// TestCopyTruncateUnderLoad checks that no line is recorded twice, and that none is lost except
+// between logrotate's copy and its truncation.
 func TestCopyTruncateUnderLoad(t *testing.T) {
 	for _, name := range []string{"app.log", "app*"} {
 		t.Run(name, func(t *testing.T) {
@@ -230,7 +233,8 @@ func linesOf(t testing.TB, pattern string) map[int]int {
 	return there
 }
 
-// TestCutOff: what is cut off without a copy is counted, and a hole that its writer leaves is passed over.
+// TestCutOff checks that data truncated without a copy is counted as lost, and that the hole its
+// writer leaves is skipped.
 func TestCutOff(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "app.log")
@@ -351,7 +355,8 @@ func TestManyNames(t *testing.T) {
 	}
 }
 
-// TestOtherPath: where the path is changed, what is there counts as there before, and what was followed already goes on.
+// TestOtherPath checks that after a change of path, existing files count as pre-existing, and files
+// already followed continue.
 func TestOtherPath(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -109,7 +109,7 @@ func TestDriver(t *testing.T) {
 	devicetest.Run(t, Driver{}, settingsOf(path))
 }
 
-// ledger writes numbered lines, as a service does that is told to open its file anew, and knows how many there are.
+// ledger writes and counts numbered lines, like a service that reopens its log on request.
 type ledger struct {
 	path   string
 	reopen chan chan struct{}
@@ -177,7 +177,8 @@ func (l *ledger) stop(t testing.TB) {
 	}
 }
 
-// numbers are how often each line of a ledger is among messages, and how many are none of its lines.
+// numbers returns how often each numbered line occurs among the messages, and how many messages are
+// not such lines.
 func numbers(messages iter.Seq[string]) (seen map[int]int, torn int) {
 	seen = map[int]int{}
 	for m := range messages {

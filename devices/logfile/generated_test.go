@@ -18,7 +18,7 @@ import (
 	"banyan/model"
 )
 
-// drawn is what a line is made of, and has to give again.
+// drawn holds the random parts of a line, which parsing must give back.
 type drawn struct {
 	time     time.Time
 	severity model.Severity
@@ -49,7 +49,7 @@ func (d draw) when(unit time.Duration) time.Time {
 	return time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC).Add(time.Duration(d.Int64N(int64(360 * 24 * time.Hour)))).Truncate(unit)
 }
 
-// Generators write lines by means of their own, not by those that read them.
+// The generators format lines independently of the parsers.
 var generators = map[string]func(d draw) (string, drawn){
 	formatLine: func(d draw) (string, drawn) {
 		text := d.text()
@@ -104,7 +104,7 @@ var generators = map[string]func(d draw) (string, drawn){
 	},
 }
 
-// layout is a line as one of the well-known loggers writes it, by the layout that it has when nobody says another one.
+// layout formats a line in the default layout of a well-known logger.
 func (d draw) layout() (string, drawn) {
 	levels := []string{"", "DEBUG", "INFO", "NOTICE", "WARNING", "ERROR", "CRITICAL"}
 	r := drawn{time: d.when(time.Millisecond), severity: model.Severity(1 + d.IntN(6)), message: d.text()}
@@ -159,7 +159,8 @@ func makerOf(format string) *eventBuilder {
 	return m
 }
 
-// TestGenerated makes 1000 lines of each format, and looks for all that they were made of. What nobody has to be told, auto finds in them, too.
+// TestGenerated generates 1000 lines of each format, and checks that all their parts are parsed.
+// Formats that need no configuration must also be detected by auto.
 func TestGenerated(t *testing.T) {
 	seed := seedtest.Seed(t)
 	for _, format := range formats {
@@ -273,7 +274,7 @@ func BenchmarkFollow(b *testing.B) {
 	b.ReportMetric(float64(processor(b)-before)/float64(b.N), "cpu-ns/op")
 }
 
-// processor is how much of the processor this process has used, which other work on the machine changes less than what the clock says.
+// processor returns this process's CPU time, which depends less on other load than wall time does.
 func processor(b *testing.B) time.Duration {
 	var used syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {

@@ -94,7 +94,8 @@ func TestLines(t *testing.T) {
 	}
 }
 
-// TestNoLineIsRefused: a line whose parts make no event is kept as it stands, since the file is read no further than what was kept.
+// TestNoLineIsRefused checks that a line that gives no valid event is stored verbatim, since reading
+// never advances past an unstored line.
 func TestNoLineIsRefused(t *testing.T) {
 	m := makerOf(formatLine)
 	m.parse = func(_ string, e *model.Event, add *fields) bool {

@@ -17,8 +17,9 @@ import (
 	"banyan/model"
 )
 
-// TestRealData follows real logs as a node does, whichever they are, and looks whether every line is in an event byte for byte. Where a log has a table beside it that says
-// what its lines are made of, each event is compared with its row. BANYAN_REALDATA names a folder that has logs, or has them below logs.
+// TestRealData follows arbitrary real logs as a node does, and checks that every line is in an event
+// byte for byte. If a log has a table of parsed lines beside it, each event is compared with its row.
+// BANYAN_REALDATA names a folder that has logs, directly or in its subfolder logs.
 func TestRealData(t *testing.T) {
 	needs.Time(t)
 	data := os.Getenv("BANYAN_REALDATA")
@@ -85,8 +86,9 @@ func followed(t *testing.T, text string) []model.Event {
 	return events
 }
 
-// compareTable looks for each value of a row in the row's event: it is a part of its own there, or stands in a greater one. Nothing may be told that is not so, and nothing
-// may get lost; how finely a line is taken apart is only printed, since each log has columns of its own.
+// compareTable looks for each value of a row in the row's event, as a part of its own or within a
+// larger one. Nothing may be wrong or lost. How finely a line is parsed is only printed, since each
+// log has its own columns.
 func compareTable(t *testing.T, table *csv.Reader, events []model.Event) {
 	t.Helper()
 	rows, err := table.ReadAll()

@@ -8,7 +8,7 @@ import (
 	"banyan/model"
 )
 
-// finding is how an event tells a value.
+// finding says how a value appears in an event.
 type finding uint8
 
 const (
@@ -51,8 +51,8 @@ func find(e *model.Event, column, value string) finding {
 	return best
 }
 
-// isOfTime says whether a text is a time or some of it, in whichever form: its letters are those of the month and the weekday, and its digits stand behind each other in one
-// of the usual orders.
+// isOfTime reports whether a text is all or part of a time, in any format: its letters spell the
+// month or weekday, and its digits follow one of the usual orders.
 func isOfTime(at model.Time, value string) bool {
 	digits, letters := "", ""
 	for _, c := range value {

@@ -91,7 +91,7 @@ func peer(t *testing.T) string {
 		_ = output.Close()
 	})
 	address := net.JoinHostPort(host, port)
-	for deadline := time.Now().Add(20 * time.Second); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) { // nothing here tells when another process is ready
+	for deadline := time.Now().Add(20 * time.Second); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) { // another process's readiness can only be polled
 		if conn, err := net.Dial("tcp", address); err == nil {
 			_ = conn.Close()
 			return address
@@ -278,8 +278,8 @@ points:
   far: {register: 5000}
 `
 
-// TestRefusedRegister: a device refuses each request that touches a register that it does not have. The others are read nevertheless, and the next
-// polls ask for what can be answered.
+// TestRefusedRegister has a device refuse each request that includes a register that it lacks. The
+// other registers must still be read, and later polls must ask only for those.
 func TestRefusedRegister(t *testing.T) {
 	var requests atomic.Int64
 	address := fake(t, func(transaction uint16, unit byte, pdu []byte) []byte {
@@ -315,7 +315,8 @@ func TestRefusedRegister(t *testing.T) {
 	}
 }
 
-// TestBusyDevice: a device that has no time now fails the poll, and the next one asks as before, with as few requests.
+// TestBusyDevice checks that a busy device fails the poll, and that the next poll uses as few
+// requests as before.
 func TestBusyDevice(t *testing.T) {
 	for _, code := range []byte{5, 6} {
 		var requests atomic.Int64
@@ -338,7 +339,8 @@ func TestBusyDevice(t *testing.T) {
 	}
 }
 
-// TestPassingRefusal: a device that fails for a while, or has no registers while it starts, is read with as few requests as before afterwards.
+// TestPassingRefusal checks that a device that fails for a while, or has no registers while it
+// starts, is afterwards read with as few requests as before.
 func TestPassingRefusal(t *testing.T) {
 	for name, c := range map[string]struct {
 		code   byte
@@ -373,8 +375,9 @@ func TestPassingRefusal(t *testing.T) {
 	}
 }
 
-// TestLastingRefusal: some devices answer to a register that they do not have as if the function were unknown, or as if they failed. When that lasts, the others are
-// read by themselves, also where one request was for all.
+// TestLastingRefusal covers devices that answer for a missing register with an unknown-function or
+// failure exception. If that persists, the other registers are read separately, even if one request
+// covered them all.
 func TestLastingRefusal(t *testing.T) {
 	for _, code := range []byte{1, 4} {
 		for _, profile := range []string{spread, strings.Replace(spread, "  far: {register: 5000}\n", "", 1)} {
@@ -399,7 +402,8 @@ func TestLastingRefusal(t *testing.T) {
 	}
 }
 
-// TestNoTimeForSingleRequests: registers that are read one by one since the device failed for a while are read together again where a poll has no time for that.
+// TestNoTimeForSingleRequests checks that registers that are read singly after a temporary failure
+// are read together again if a poll has no time for single requests.
 func TestNoTimeForSingleRequests(t *testing.T) {
 	var requests atomic.Int64
 	var answer atomic.Pointer[func(transaction uint16, unit byte, pdu []byte) []byte]
@@ -437,7 +441,8 @@ func TestNoTimeForSingleRequests(t *testing.T) {
 	}
 }
 
-// TestMisbehaviour: each way in which a device can answer wrongly or not at all is an error of its kind, and the next poll is as if it had not been.
+// TestMisbehaviour checks that each wrong or missing response gives the right kind of error, and does
+// not affect the next poll.
 func TestMisbehaviour(t *testing.T) {
 	reply := func(pdu ...byte) func(uint16, byte, []byte) []byte {
 		return func(transaction uint16, unit byte, _ []byte) []byte {
@@ -537,8 +542,8 @@ func TestWriteAfterAPause(t *testing.T) {
 	}
 }
 
-// TestRequestsBesideEachOther: calls and writes come while a poll runs. What one has read stays as it is while the next one is answered, and an answer
-// that makes no sense costs nobody else the connection.
+// TestRequestsBesideEachOther sends calls and writes during a poll. One request's result must not be
+// overwritten by the next response, and an invalid response must not break the connection for others.
 func TestRequestsBesideEachOther(t *testing.T) {
 	c := clientAt(fake(t, func(transaction uint16, unit byte, pdu []byte) []byte {
 		switch {
@@ -602,7 +607,7 @@ func TestRefusedConnection(t *testing.T) {
 	}
 }
 
-// TestProfileFaults: what is wrong in the keys of Modbus is told with its place.
+// TestProfileFaults checks that errors in a profile's Modbus keys are reported with their location.
 func TestProfileFaults(t *testing.T) {
 	for point, want := range map[string]string{
 		"{register: 70000}":                          "register 70000 is outside",
@@ -630,7 +635,7 @@ func TestProfileFaults(t *testing.T) {
 	}
 }
 
-// FuzzResponse: whatever comes, reading it neither panics nor takes more than it says.
+// FuzzResponse checks that parsing any response neither panics nor reads beyond its declared length.
 func FuzzResponse(f *testing.F) {
 	f.Add(registers(1, 7, []byte{3, 0, 1, 0, 2}))
 	f.Add([]byte{0, 1, 0, 0, 0, 3, 7, 0x83, 2})

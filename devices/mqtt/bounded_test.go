@@ -46,7 +46,8 @@ func TestBounded(t *testing.T) {
 	}
 }
 
-// TestHugePacket: a broker that announces more than it may is left at once, rather than given the memory and waited for.
+// TestHugePacket checks that the client disconnects at once from a broker that announces an oversized
+// packet, instead of allocating and waiting for it.
 func TestHugePacket(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -64,7 +64,7 @@ func (b *mosquitto) start(t *testing.T) {
 		t.Fatalf("the package mosquitto is needed: %v", err)
 	}
 	_ = output.Close()
-	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) { // nothing here tells when another process is ready
+	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) { // another process's readiness can only be polled
 		if conn, err := net.Dial("tcp", b.address()); err == nil {
 			_ = conn.Close()
 			return
@@ -126,7 +126,7 @@ func (b *mosquitto) subscribe(t *testing.T, filter string, count int) func() []s
 	}
 }
 
-// watched says when something was written.
+// watched signals when something is written.
 type watched struct {
 	to    *bytes.Buffer
 	mark  []byte
@@ -187,7 +187,7 @@ func open(t *testing.T, b *mosquitto, given devices.Settings) *device {
 	return d.(*device)
 }
 
-// stream runs a device's stream until the test ends, or until it is told to; then it answers how it ended.
+// stream runs a device's stream until the test ends or it is stopped, and then returns its result.
 func stream(t *testing.T, d *device, record *devicetest.Recorder) (stop func() error) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -230,7 +230,7 @@ var (
 	failed  = model.Quality{Level: model.Bad, Reason: model.ReasonFailed}
 )
 
-// TestProfile: points and rows out of text and JSON, what is kept by the broker and what comes, and what cannot be understood.
+// TestProfile reads points and rows from text and JSON, with retained, live and unparsable messages.
 func TestProfile(t *testing.T) {
 	b := startBroker(t)
 	b.publish(t, "plant/press/temperature", "71.5\n", "-r")
@@ -305,7 +305,8 @@ func TestWrites(t *testing.T) {
 	}
 }
 
-// TestTopics: each topic is a context; a level that is a topic and a place; more than allowed; removal of what was not heard of.
+// TestTopics checks that each topic becomes a context. It covers a level that is both a topic and a
+// parent, the limit on topics, and the removal of silent ones.
 func TestTopics(t *testing.T) {
 	b := startBroker(t)
 	d := open(t, b, devices.Settings{"topics": model.String("a/#, z"), "max_topics": model.Int64(3)})
@@ -348,8 +349,8 @@ func (t *topics) folderWith(publish devices.Publisher, segment string) error {
 	return err
 }
 
-// TestBrokerGoesAway: the stream ends with an error, a poll says no-response, and after the broker is back what was told before is stale until it is told
-// again.
+// TestBrokerGoesAway checks that the stream ends with an error and polls give no-response. After the
+// broker returns, old values stay stale until they are published again.
 func TestBrokerGoesAway(t *testing.T) {
 	b := startBroker(t)
 	d := open(t, b, devices.Settings{"profile": model.String("press")})
@@ -372,7 +373,7 @@ func TestBrokerGoesAway(t *testing.T) {
 	said(t, record, "temperature", "21", good)
 }
 
-// TestRefused: a broker that does not let us in says so.
+// TestRefused checks that a broker's refusal of the connection is reported.
 func TestRefused(t *testing.T) {
 	needs.Program(t, "mosquitto_passwd")
 	passwords := filepath.Join(t.TempDir(), "passwords")
@@ -428,7 +429,7 @@ func TestPattern(t *testing.T) {
 	}
 }
 
-// TestProfileFaults: what is wrong in the keys of MQTT is told with its place.
+// TestProfileFaults checks that errors in a profile's MQTT keys are reported with their location.
 func TestProfileFaults(t *testing.T) {
 	for point, want := range map[string]string{
 		"{topic: a/+/b}":                                          "is not a topic",

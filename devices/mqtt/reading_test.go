@@ -9,7 +9,7 @@ import (
 	"banyan/profiles"
 )
 
-// told is the view of a profile, which is told messages without a broker.
+// told is a profile's view that is fed messages without a broker.
 type told struct {
 	*profiled
 	record *devicetest.Recorder
@@ -37,7 +37,8 @@ func (v *told) says(t *testing.T, name, value string, quality model.Quality, at 
 	}
 }
 
-// TestMessagesOfParts: a message that says nothing of a point leaves it as it is, and one that cannot be read does not.
+// TestMessagesOfParts checks that a message that omits a point leaves it unchanged, while an
+// unparsable one does not.
 func TestMessagesOfParts(t *testing.T) {
 	v := sendNow(t, `
 points:
@@ -73,7 +74,8 @@ tables:
 	v.says(t, "temperature", model.Value{}.String(), failed)
 }
 
-// TestKeptMessages: what the broker kept is no sign of life of a point that expires, however often it is repeated.
+// TestKeptMessages checks that a retained message does not refresh a point that expires, however
+// often it is repeated.
 func TestKeptMessages(t *testing.T) {
 	v := sendNow(t, `
 points:

@@ -146,7 +146,7 @@ func TestSparkplug(t *testing.T) {
 	said(t, record, "Line_1.Speed", "3.5", model.QualityNoReply, "devices", "press")
 	e.sendNow("DBIRTH", "press", strings.Replace(pressBirth, "seq: 1", "seq: 5", 1))
 	said(t, record, "Line_1.Speed", "2.5", good, "devices", "press")
-	e.sendNow("NDEATH", "", `metrics { name: "bdSeq" datatype: 4 long_value: 6 }`) // of an earlier life, late
+	e.sendNow("NDEATH", "", `metrics { name: "bdSeq" datatype: 4 long_value: 6 }`) // a late one, from an earlier session
 	e.sendNow("DDATA", "press", `seq: 6 metrics { alias: 10 double_value: 4.5 }`)
 	said(t, record, "Line_1.Speed", "4.5", good, "devices", "press")
 	e.sendNow("NDEATH", "", `metrics { name: "bdSeq" datatype: 4 long_value: 7 }`)
@@ -157,7 +157,8 @@ func TestSparkplug(t *testing.T) {
 	}
 }
 
-// TestSparkplugGap: after a message that is missing nothing is believed before a birth, which is asked for.
+// TestSparkplugGap checks that after a lost message, data is not trusted until a new birth, which is
+// requested.
 func TestSparkplugGap(t *testing.T) {
 	e, d, record := startEdge(t)
 	stream(t, d, record)

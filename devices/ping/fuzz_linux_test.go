@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// FuzzControl: whatever the kernel tells beside a message, the stamp is one that can be true.
+// FuzzControl checks that any control message from the kernel gives a plausible timestamp.
 func FuzzControl(f *testing.F) {
 	f.Add([]byte{20, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 64, 0, 0, 0, 0, 0, 0, 0}, false)
 	f.Add([]byte{32, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 35, 0, 0, 0, 255, 255, 255, 255, 255, 255, 255, 127, 0, 0, 0, 0, 0, 0, 0, 0}, true)

@@ -128,7 +128,8 @@ var filters = []string{
 	"ip daddr 127.1.1.5 icmp type echo-request numgen inc mod 3 0 reject with icmp type host-unreachable",
 }
 
-// TestLossAndReports: what a firewall drops is lost, and what it rejects is reported at once, with who says so.
+// TestLossAndReports checks that packets that a firewall drops count as lost, and that a rejection is
+// reported at once with its sender.
 func TestLossAndReports(t *testing.T) {
 	needs.Root(t)
 	if !devicetest.InNamespace(t) {
@@ -170,7 +171,7 @@ func reportsAndLosses(t *testing.T) {
 	}
 }
 
-// nobody gives up being root, which a test in a namespace, and so in a process of its own, may do.
+// nobody drops root privileges, which is safe because a test in a namespace has its own process.
 func nobody(t *testing.T, mayPing string) {
 	t.Helper()
 	if err := os.WriteFile("/proc/sys/net/ipv4/ping_group_range", []byte(mayPing), 0); err != nil {
@@ -225,8 +226,8 @@ func TestWithoutPrivilege(t *testing.T) {
 	polls.Wait()
 }
 
-// TestDeadNeighboursHoldUpNobody: packets to hundreds of neighbours that are not there wait in the socket's buffer, and hosts that live are
-// pinged as ever.
+// TestDeadNeighboursHoldUpNobody checks that live hosts are pinged as usual while packets to hundreds
+// of absent hosts wait in the socket's buffer.
 func TestDeadNeighboursHoldUpNobody(t *testing.T) {
 	needs.Root(t)
 	if !devicetest.InNamespace(t) {

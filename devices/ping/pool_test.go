@@ -203,7 +203,8 @@ func TestChecksum(t *testing.T) {
 	}
 }
 
-// FuzzTake throws packets at a pool with one probe under way. Nothing panics, and only what bears the probe's token is an answer.
+// FuzzTake feeds packets to a pool with one probe in flight. Nothing may panic, and only a packet
+// with the probe's token counts as a reply.
 func FuzzTake(f *testing.F) {
 	p := newPool()
 	for _, target := range []string{"192.0.2.1", "2001:db8::1"} {

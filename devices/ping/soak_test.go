@@ -16,8 +16,8 @@ import (
 	"banyan/model"
 )
 
-// TestSoakTwoThousandHosts runs 2,000 devices with the settings that they have by themselves in one manager, a tenth of them dead, and says what
-// that costs. Every host that lives is polled in every interval.
+// TestSoakTwoThousandHosts runs 2,000 devices with default settings in one manager, a tenth of them
+// dead, and reports the cost. Every live host must be polled in every interval.
 func TestSoakTwoThousandHosts(t *testing.T) {
 	needs.Root(t)
 	length, err := time.ParseDuration(os.Getenv("BANYAN_SOAK"))

@@ -6,7 +6,7 @@ import (
 	"banyan/devices/devicetest"
 )
 
-// FuzzFilter: a filter that is taken matches without error whatever it is asked for.
+// FuzzFilter checks that an accepted filter can be matched against anything without an error.
 func FuzzFilter(f *testing.F) {
 	for _, seed := range []string{"*", "a,b*,!c", "[a-", "!", "[]a]", "\\"} {
 		f.Add(seed, "node_load1")

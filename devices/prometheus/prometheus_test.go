@@ -71,7 +71,7 @@ func server(t *testing.T) string {
 		_ = process.Wait()
 		_ = output.Close()
 	})
-	for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) { // nothing here tells when another process is ready
+	for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) { // another process's readiness can only be polled
 		if _, ok := fetch(t, "http://"+address+"/-/ready"); ok {
 			return "http://" + address + "/metrics"
 		}
@@ -130,8 +130,9 @@ func lines(text string) map[string]float64 {
 	return found
 }
 
-// TestAgainstServer: every series that a Prometheus server tells is a context with its value, as read by other means. Numbers that move between two
-// scrapes are compared by what both sides of the poll say.
+// TestAgainstServer checks that every series of a real Prometheus server becomes a context, with the
+// value that an independent scrape gives. Changing values are compared with scrapes before and after
+// the poll.
 func TestAgainstServer(t *testing.T) {
 	url := server(t)
 	d := open(t, url, devices.Settings{"max_series": model.Int64(20000)})
@@ -201,7 +202,7 @@ func told(t *testing.T) (url string, tell func(string)) {
 	return s.URL, func(next string) { text = next }
 }
 
-// TestRates: a counter grows, is reset, and goes away; a rate is told of growth alone.
+// TestRates lets a counter grow, reset and disappear. Only growth gives a rate.
 func TestRates(t *testing.T) {
 	url, tell := told(t)
 	d := open(t, url, nil)
@@ -245,7 +246,7 @@ func TestRates(t *testing.T) {
 	}
 }
 
-// TestSecrets: a token is sent to the target, and not on to where that sends us.
+// TestSecrets checks that a token is sent to the target, but not to where the target redirects.
 func TestSecrets(t *testing.T) {
 	leaked := ""
 	elsewhere := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { leaked = r.Header.Get("Authorization") + "!" }))
@@ -273,7 +274,7 @@ func TestSecrets(t *testing.T) {
 	}
 }
 
-// TestMisbehaviour: what is no scrape is an error of its kind.
+// TestMisbehaviour checks that each invalid response gives the right kind of error.
 func TestMisbehaviour(t *testing.T) {
 	needs.Time(t)
 	bomb := func(text string, times int) func(w http.ResponseWriter) {
@@ -316,7 +317,7 @@ func TestMisbehaviour(t *testing.T) {
 	}
 }
 
-// TestTooMany: what is above max_series is left out, and said so.
+// TestTooMany checks that series beyond max_series are dropped and reported.
 func TestTooMany(t *testing.T) {
 	url, tell := told(t)
 	var text strings.Builder
@@ -363,8 +364,8 @@ func (s *slow) Child(segment, label string, schema *model.Schema) (devices.Publi
 
 func (s *slow) Keep(segments []string) { s.kept = true; s.Publisher.Keep(segments) }
 
-// TestThousandsOfMetrics: a server that tells of more than can be made contexts of in one poll does not make the poll hang; the next one goes on, and
-// nothing is taken away meanwhile.
+// TestThousandsOfMetrics checks that a poll does not hang on more metrics than it can create contexts
+// for. The next poll continues, and nothing is removed meanwhile.
 func TestThousandsOfMetrics(t *testing.T) {
 	url, tell := told(t)
 	var text strings.Builder

@@ -59,7 +59,7 @@ func checkInterfaces(t *testing.T, record *devicetest.Recorder, n int) {
 	}
 }
 
-// TestLimits reads the same table from devices that can bear less and less.
+// TestLimits reads the same table from devices with ever tighter limits.
 func TestLimits(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -112,7 +112,7 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// TestLimitIsLearned: after one poll a device that finds answers too big is not asked for so much again.
+// TestLimitIsLearned checks that after one poll, a device that answers tooBig gets smaller requests.
 func TestLimitIsLearned(t *testing.T) {
 	for _, shown := range []string{"", "*"} { // single objects, and the table as well
 		limitIsLearned(t, shown)
@@ -150,8 +150,8 @@ func limitIsLearned(t *testing.T, shown string) {
 	}
 }
 
-// TestBrokenAgents polls devices that break the protocol: the poll ends soon with an error that says what it is, or goes on without
-// what is broken and says so in problems.
+// TestBrokenAgents polls devices that violate the protocol. The poll either fails promptly with a
+// clear error, or skips the broken part and reports it in problems.
 func TestBrokenAgents(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

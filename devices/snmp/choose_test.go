@@ -12,7 +12,7 @@ import (
 	"banyan/model"
 )
 
-// lateAgent is the part of a device that an agent of its own speaks for, which begins later than the rest.
+// lateAgent is the part of a device that a separate, late-starting agent serves.
 const lateAgent = "1.3.6.1.4.1.99999.8"
 
 // chooser is a device that has to find its profile, with the uptime in hundredths of a second.

@@ -174,7 +174,8 @@ func TestDiscontinuity(t *testing.T) {
 	w.expect(t, 1000)
 }
 
-// TestDevicesOwnTime: an answer that was long on its way does not change the rate, and a clock that stands still is not believed.
+// TestDevicesOwnTime checks that a delayed response does not change the rate, and that a stopped
+// device clock is not trusted.
 func TestDevicesOwnTime(t *testing.T) {
 	w := newWorld(t, 1000, port(0, 1e7)...)
 	w.pass(10 * time.Second)
@@ -239,7 +240,8 @@ func TestUptimeWraps(t *testing.T) {
 	}
 }
 
-// TestEngineTime: what SNMP-FRAMEWORK-MIB tells of wraps before the first poll, and of a restart that the uptime does not show.
+// TestEngineTime uses SNMP-FRAMEWORK-MIB to detect uptime wraps before the first poll, and a restart
+// that the uptime does not show.
 func TestEngineTime(t *testing.T) {
 	const engineBoots, engineTime = "1.3.6.1.6.3.10.2.1.2.0", "1.3.6.1.6.3.10.2.1.3.0"
 	w := newWorld(t, 1000, append(port(0, 1e9), number(engineBoots, 7), number(engineTime, 2*tickWrap/100+10))...)

@@ -172,7 +172,7 @@ func textOf(kind, value, as string) string {
 	return value
 }
 
-// TestWrongUsers: what snmpd has against a user is told, and in time.
+// TestWrongUsers checks that snmpd's reason for rejecting a user is reported promptly.
 func TestWrongUsers(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -269,7 +269,8 @@ func TestStoppedAgent(t *testing.T) {
 	}
 	await("all are ok", 10*time.Second, all(devices.StateOK, 1, 2, 3, 4))
 	polls := func(id uint64) int64 { return records[id].Named(devices.VariablePolls).Value.Int64() }
-	// Long enough for an uptime that the next life has not when it is asked first: snmpd counts no boots in these folders.
+	// Let the uptime exceed the one that the restarted agent will first report, since snmpd counts no
+	// boots in these folders.
 	await("some polls are done", 10*time.Second, func() bool { return polls(1) >= 5 && polls(2) >= 5 })
 	before, began := [2]int64{polls(3), polls(4)}, time.Now()
 	victim.stop()

@@ -13,8 +13,9 @@ import (
 	"banyan/model"
 )
 
-// TestRowsBesideAFailingColumn: a device whose table has another row at every poll, and which fails at one column for good. Rows that are gone do not stay
-// for ever, and there are never more than allowed; one that is missing now and then stays.
+// TestRowsBesideAFailingColumn polls a table that has a new row at every poll and one column that
+// always fails. Vanished rows must eventually be removed and the row limit must hold, while a row
+// that is only sometimes missing stays.
 func TestRowsBesideAFailingColumn(t *testing.T) {
 	a := newAgent(t, append(system("broken", "1.3.6.1.4.1.99999.2", 5), interfaces(3)...)...)
 	a.behave(func(a *agent) {
@@ -52,7 +53,8 @@ func TestRowsBesideAFailingColumn(t *testing.T) {
 	}
 }
 
-// TestRowsOfTheirColumn: where a column is named that every row has, a row that is missing in it is gone at once, whichever other column fails.
+// TestRowsOfTheirColumn checks that if a column that every row has is named, a row missing from it is
+// removed at once, whichever other column fails.
 func TestRowsOfTheirColumn(t *testing.T) {
 	const column = "1.3.6.1.4.1.99999.7.1."
 	a := newAgent(t, append(system("broken", "1.3.6.1.4.1.99999.2", 5),

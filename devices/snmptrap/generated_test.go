@@ -13,7 +13,7 @@ import (
 	"banyan/internal/seedtest"
 )
 
-// What follows writes BER by itself, as text that grows from its end, and knows nothing of the decoder.
+// This BER encoder builds messages back to front, independently of the decoder.
 
 func wrap(tag int, body string) string {
 	length := string(rune(len(body)))
@@ -61,7 +61,7 @@ func wrapOID(text string) string {
 	return wrap(6, body)
 }
 
-// invented is a trap that was made up, as bytes and as what has to become of it.
+// invented is a generated trap: its bytes and the expected event.
 type invented struct {
 	bytes   string
 	oid     string
@@ -131,7 +131,8 @@ func inventValue(random *rand.Rand) (element, json string) {
 	return wrap(4, text), `"` + text + `"`
 }
 
-// TestInvented sends a thousand traps that were made up and looks whether each becomes the event that it should, in their order.
+// TestInvented sends a thousand generated traps, and checks that each becomes the expected event, in
+// order.
 func TestInvented(t *testing.T) {
 	random := seedtest.Rand(t)
 	r := start(t, "", settings("communities", "cloudberry"))

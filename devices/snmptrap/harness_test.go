@@ -53,7 +53,7 @@ func start(t testing.TB, dir string, given devices.Settings) *running {
 	return resume(t, open(t, dir, given), devicetest.NewRecorder(devices.Complete(schema)))
 }
 
-// resume is start for a device that is there.
+// resume is start for an existing device.
 func resume(t testing.TB, d *device, record *devicetest.Recorder) *running {
 	t.Helper()
 	before := goleak.IgnoreCurrent()

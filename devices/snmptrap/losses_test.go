@@ -48,7 +48,7 @@ func TestLossesAreCounted(t *testing.T) {
 		send(all[5])
 	}
 	r := resume(t, d, record)
-	waittest.Until(t, "datagram that was sent after the flood", func() bool { // the kernel tells of losses with what comes after them
+	waittest.Until(t, "datagram that was sent after the flood", func() bool { // the kernel reports drops with the next datagram
 		send(all[8])
 		events := record.Events()
 		return len(events) > 0 && events[len(events)-1].Message == all[8].message
@@ -60,7 +60,8 @@ func TestLossesAreCounted(t *testing.T) {
 	}
 }
 
-// TestInboxIsBounded: what there is no room for is lost, and the rest keeps its order.
+// TestInboxIsBounded checks that datagrams beyond the queue's capacity are dropped, and that the rest
+// keep their order.
 func TestInboxIsBounded(t *testing.T) {
 	b := newInbox()
 	big, same := make([]datagram, 1100), make([]byte, 64<<10)
@@ -84,7 +85,8 @@ func TestInboxIsBounded(t *testing.T) {
 	}
 }
 
-// TestUndecoded: what nobody can read is kept as it came; of a flood of it one event tells of many.
+// TestUndecoded checks that an undecodable datagram is stored as it came, and that in a flood one
+// event stands for many.
 func TestUndecoded(t *testing.T) {
 	d := open(t, "", settings("communities", "cloudberry"))
 	d.receiver.names = newNames(nil)
@@ -121,7 +123,8 @@ func TestUndecoded(t *testing.T) {
 	}
 }
 
-// TestCommunityIsHidden: also where a proxy tells it among the variables, and the answer to an inform has it nevertheless.
+// TestCommunityIsHidden checks that the community string is hidden even if a proxy adds it as a
+// variable, and that the response to an inform still has it.
 func TestCommunityIsHidden(t *testing.T) {
 	r := receiverWith(t, "testdata", "any_community", true)
 	inform := wrap(0x30, "\x02\x01\x01"+wrap(4, "cloudberry")+wrap(0xa6, "\x02\x01\x07\x02\x01\x00\x02\x01\x00"+wrap(0x30,
@@ -135,7 +138,7 @@ func TestCommunityIsHidden(t *testing.T) {
 	}
 }
 
-// TestCannotListen: what to do stands in the error.
+// TestCannotListen checks that the error includes a hint.
 func TestCannotListen(t *testing.T) {
 	first := start(t, "", settings("any_community", true))
 	for _, c := range []struct{ listen, says string }{
@@ -152,7 +155,8 @@ func TestCannotListen(t *testing.T) {
 	}
 }
 
-// TestSenderOutlivesReceiver: another implementation sends informs of version 3, and goes on when the receiver was started anew, whose clock then is another one.
+// TestSenderOutlivesReceiver checks that another implementation keeps sending v3 informs after the
+// receiver restarts with a different engine time.
 func TestSenderOutlivesReceiver(t *testing.T) {
 	given := []any{"users", "traps sha256 a-password aes a-secret", "engine_id", "80001f8804626f78"}
 	r := start(t, "", settings(given...))
@@ -183,7 +187,7 @@ func TestSenderOutlivesReceiver(t *testing.T) {
 	address := r.at()
 	r.end()
 	later := open(t, "", settings(append(given, "listen", address)...))
-	later.receiver.engine.began = time.Now().Add(-time.Hour) // of another life, with a clock that is far away
+	later.receiver.engine.began = time.Now().Add(-time.Hour) // as after a restart, with a very different engine time
 	r = resume(t, later, devicetest.NewRecorder(devices.Complete(schema)))
 	inform()
 	r.events(t, 1)

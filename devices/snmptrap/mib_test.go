@@ -26,7 +26,8 @@ func (l *library) at(oid ...uint32) string {
 	return o.name
 }
 
-// TestBrokenModules: one that cannot be read costs itself, and is named with what is wrong with it.
+// TestBrokenModules checks that an unreadable MIB module affects no other, and is reported with its
+// error.
 func TestBrokenModules(t *testing.T) {
 	const good = "GOOD DEFINITIONS ::= BEGIN good OBJECT IDENTIFIER ::= { enterprises 1 } END"
 	for _, c := range []struct{ name, text, says string }{
@@ -56,7 +57,8 @@ func TestBrokenModules(t *testing.T) {
 	}
 }
 
-// TestFolderChanges: files are read again when one came, went or was changed, and only then; nothing outside of the node's directory is.
+// TestFolderChanges checks that files are reloaded exactly when one is added, removed or changed, and
+// that nothing outside the node's directory is read.
 func TestFolderChanges(t *testing.T) {
 	dir, outside := t.TempDir(), t.TempDir()
 	f := folder{dir: dir, name: "mibs"}

@@ -113,7 +113,7 @@ func TestCiphers(t *testing.T) {
 	r.events(t, len(pairs))
 }
 
-// TestRefused: who may not send, and what is said of it.
+// TestRefused checks that unauthorized senders are refused and reported.
 func TestRefused(t *testing.T) {
 	r := start(t, "", settings("communities", "cloudberry", "users", "traps sha a-password aes a-secret"))
 	for i, c := range []struct {
@@ -145,7 +145,8 @@ func TestRefused(t *testing.T) {
 	}
 }
 
-// TestInformWaitsForTheDisk: an inform is answered when its event is kept and not before, and what is sent meanwhile once more is kept once.
+// TestInformWaitsForTheDisk checks that an inform is acknowledged only after its event is stored, and
+// that a retransmission meanwhile is stored once.
 func TestInformWaitsForTheDisk(t *testing.T) {
 	r := start(t, "", settings("communities", "cloudberry"))
 	r.record.Refuse(model.Errorf(model.KindExhausted, "the disk is full"))

@@ -50,7 +50,8 @@ func secured3(t testing.TB, user string, engine []byte, boots, seconds uint32, p
 	return raw
 }
 
-// TestKeys: passwords become the keys of RFC 3414, appendix A.3, and where Net-SNMP has no say, as with Cisco's way to make them longer, those of gosnmp.
+// TestKeys checks key derivation against RFC 3414, appendix A.3, and against gosnmp for what Net-SNMP
+// lacks, such as Cisco's key extension.
 func TestKeys(t *testing.T) {
 	needs.Time(t)
 	engine, _ := hex.DecodeString("000000000000000000000002")
@@ -78,7 +79,7 @@ func TestKeys(t *testing.T) {
 	}
 }
 
-// TestReplay: what was recorded on the line and is sent again later is refused, and so is what was changed on its way.
+// TestReplay checks that replayed and modified messages are refused.
 func TestReplay(t *testing.T) {
 	r := receiverWith(t, "testdata", "users", "traps sha256 a-password aes a-secret")
 	now := time.Now()

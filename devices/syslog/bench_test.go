@@ -11,8 +11,9 @@ import (
 	"banyan/model"
 )
 
-// BenchmarkParse takes messages as devices send them, in both formats; BenchmarkLibrary is what another parser takes for the same. cpu-ns/op is time of
-// processors, all threads together, which a busy machine changes less than time.
+// BenchmarkParse parses realistic messages in both formats, and BenchmarkLibrary does the same with
+// another parser. cpu-ns/op is the CPU time of all threads, which depends less on other load than
+// wall time does.
 func BenchmarkParse(b *testing.B) {
 	p := Parser{Zone: time.Local}
 	take := func(m []byte) { p.Parse(m, sender, seen) }
@@ -69,7 +70,7 @@ func BenchmarkReceive(b *testing.B) {
 	}
 }
 
-// processorTime is what this process has had so far.
+// processorTime returns the CPU time that this process has used.
 func processorTime(b testing.TB) time.Duration {
 	var usage syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {

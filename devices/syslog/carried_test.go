@@ -36,7 +36,8 @@ func (g generator) chopped(t *testing.T, conn net.Conn, text string) {
 	}
 }
 
-// TestGeneratedCarried sends a thousand messages of all sorts in each way, and compares all that becomes of them: no way changes a message, or their order.
+// TestGeneratedCarried sends a thousand varied messages over each transport, and checks that none
+// changes a message or their order.
 func TestGeneratedCarried(t *testing.T) {
 	given, ca, certificate, key := secured(t)
 	given["max_message"] = model.Int64(maxMessage)

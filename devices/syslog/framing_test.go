@@ -76,8 +76,8 @@ func TestFraming(t *testing.T) {
 	}
 }
 
-// FuzzFraming checks that no byte of a stream is left out but what delimits, that nothing waits that is longer than a piece, and that it makes no
-// difference in which parts the stream comes.
+// FuzzFraming checks that only delimiters are dropped from a stream, that no more than one piece is
+// buffered, and that the result does not depend on how reads are split.
 func FuzzFraming(f *testing.F) {
 	f.Add([]byte("4 <1>a<2>b\n5 <3>c\n"), uint8(3))
 	f.Add([]byte("99 <1>aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa\n\x00<"), uint8(1))

@@ -98,8 +98,9 @@ const (
 	text    = visible + "  \"=\\éß漢😀"
 )
 
-// say gives a record its message. Some have what programs put there now and then: bytes of other encodings, control characters, several lines, what looks like a
-// header, or very much. None begins with a blank or ends with a line: these are taken for the sender's way to delimit.
+// say gives a record its message. Some have the oddities of real programs: other encodings, control
+// characters, several lines, header-like text, or great length. None starts with a blank or ends with
+// a newline, since those count as delimiters.
 func (g generator) say(r *record, i int) {
 	r.message = fmt.Sprintf("%d%s.", i, g.of(text, 0, 100))
 	if g.IntN(3) > 0 {
@@ -177,7 +178,7 @@ func (g generator) legacy(i int) record {
 	return r
 }
 
-// around is some second of the half year before, or of that after, messages are seen.
+// around returns a random second within half a year of the time of receipt.
 func (g generator) around() time.Time {
 	return g.now.Add(time.Duration(g.IntN(360*24*3600)-180*24*3600) * time.Second).UTC().Truncate(time.Second)
 }
@@ -203,13 +204,14 @@ func compareGenerated(t *testing.T, make func(generator, int) record, other func
 	}
 }
 
-// said is an event in the form of wants.
+// said renders an event in the same form as wants.
 func said(e *model.Event) string {
 	return fmt.Sprintf("%s|%s|%s|%s|%s", e.Time, e.Source, e.Severity, fieldsOf(*e), e.Message)
 }
 
-// TestGenerated writes records by the grammars, and compares what comes out with what went in. The other parser reads them, too: so the messages are
-// what their format says, and not only what both halves of this package think.
+// TestGenerated generates records from the grammars, and compares the parsed events with them. An
+// independent parser reads them too, which shows that the generator follows the formats and does not
+// merely agree with this package.
 func TestGenerated(t *testing.T) {
 	t.Run("rfc5424", func(t *testing.T) { compareGenerated(t, generator.current, oracleOfCurrent()) })
 	t.Run("rfc3164", func(t *testing.T) { compareGenerated(t, generator.legacy, oracleOfLegacy()) })

@@ -10,7 +10,7 @@ import (
 	"github.com/leodido/go-syslog/v4/rfc5424"
 )
 
-// machines are the parsers of another hand, as lenient as they can be made.
+// machines holds the third-party parsers, configured to be as lenient as possible.
 func machines() (current, legacy library.Machine) {
 	return rfc5424.NewParser(rfc5424.WithBestEffort()), rfc3164.NewParser(rfc3164.WithBestEffort(), rfc3164.WithLenientDay(), rfc3164.WithRFC3339(),
 		rfc3164.WithSecondFractions(), rfc3164.WithYear(rfc3164.CurrentYear{}), rfc3164.WithEmbeddedNewlines())

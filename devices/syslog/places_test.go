@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// TestManyConnections of one address: some are refused, the others go on, and who leaves makes room.
+// TestManyConnections checks that connections from one address beyond the limit are refused, that the
+// others continue, and that closing one frees a slot.
 func TestManyConnections(t *testing.T) {
 	s := start(t, nil, nil)
 	first := dial(t, "tcp", s.sockets.plain.Addr())
@@ -30,7 +31,7 @@ func TestManyConnections(t *testing.T) {
 	s.await(t, 2)
 }
 
-// TestQuietConnection: one that says nothing for a day is heard when it says something.
+// TestQuietConnection checks that a connection still works after a day of silence.
 func TestQuietConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ours, theirs := net.Pipe()
@@ -58,7 +59,8 @@ func TestQuietConnection(t *testing.T) {
 	})
 }
 
-// TestQuietConnectionMakesRoom: where there is no place left, the one that has been silent for longest goes, and only when that is long enough.
+// TestQuietConnectionMakesRoom checks that when all slots are taken, the longest-idle connection is
+// closed, but only if it has been idle long enough.
 func TestQuietConnectionMakesRoom(t *testing.T) {
 	s := start(t, nil, nil)
 	for i := range maxPerSource {

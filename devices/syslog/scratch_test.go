@@ -26,7 +26,7 @@ func recordingFor(keep func([]model.Event)) *recorder {
 	return &recorder{parser: Parser{Zone: time.UTC}, counts: &counts{}, publish: keeper{keep: keep}, report: func(devices.Publisher) {}}
 }
 
-// TestFloodMakesNoGarbage between the socket and the log.
+// TestFloodMakesNoGarbage checks that the path from the socket to the log produces no garbage.
 func TestFloodMakesNoGarbage(t *testing.T) {
 	const each = 200
 	kept := 0
@@ -44,7 +44,8 @@ func TestFloodMakesNoGarbage(t *testing.T) {
 	}
 }
 
-// TestPiecesOutliveTheFirst: what the later pieces of a message say of themselves is there when the memory of the first one has been used for others.
+// TestPiecesOutliveTheFirst checks that the header fields of a message's later pieces stay valid
+// after the first piece's memory is reused.
 func TestPiecesOutliveTheFirst(t *testing.T) {
 	var last model.Event
 	r := recordingFor(func(events []model.Event) { last = events[0].Clone() })

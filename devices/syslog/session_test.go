@@ -49,7 +49,8 @@ func TestBothFramings(t *testing.T) {
 	}
 }
 
-// TestLongMessages become several events, which have all bytes, and of which each says what the first one says.
+// TestLongMessages checks that a long message becomes several events that hold all its bytes, each
+// with the first one's header fields.
 func TestLongMessages(t *testing.T) {
 	s := start(t, devices.Settings{"max_message": model.Int64(480)}, nil)
 	text := "<11>1 2026-01-10T12:00:00Z h a 7 - [x@1 y=\"z\"] " + strings.Repeat("aé漢", 200) + "end"
@@ -74,7 +75,7 @@ func TestLongMessages(t *testing.T) {
 	}
 }
 
-// TestSenderWaits: nothing is taken of a connection while what came before is not kept.
+// TestSenderWaits checks that a connection is not read while earlier messages are not stored yet.
 func TestSenderWaits(t *testing.T) {
 	disk := &slowDisk{open: make(chan struct{})}
 	s := start(t, nil, func(to devices.Publisher) devices.Publisher {
@@ -134,7 +135,7 @@ func (p picky) Record(ctx context.Context, events []model.Event, mark []byte) er
 	return p.Publisher.Record(ctx, events, mark)
 }
 
-// TestOneBadEvent is lost alone.
+// TestOneBadEvent checks that an invalid event does not take others with it.
 func TestOneBadEvent(t *testing.T) {
 	s := start(t, nil, func(to devices.Publisher) devices.Publisher { return picky{to} })
 	var lines, want []string
@@ -216,7 +217,8 @@ func TestClientCertificates(t *testing.T) {
 
 func bytesOf(certificate, key string) ([]byte, []byte) { return []byte(certificate), []byte(key) }
 
-// TestPortTaken: a device that cannot listen says so, with what to do, and listens once it can.
+// TestPortTaken checks that a device that cannot listen reports that with a hint, and listens once it
+// can.
 func TestPortTaken(t *testing.T) {
 	busy := start(t, nil, nil)
 	d := &device{options: busy.options}

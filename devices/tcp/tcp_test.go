@@ -69,8 +69,8 @@ func say(text string) func(net.Conn) {
 	return func(c net.Conn) { _, _ = io.WriteString(c, text); _, _ = io.Copy(io.Discard, c) }
 }
 
-// refused is an address at which nothing listens: bound, so that nobody else gets it, and never listened at.
-// refused is an address where nothing listens, and nothing will: the port is held by a socket that does not.
+// refused returns an address where nothing listens and nothing will: a socket holds the port without
+// listening.
 func refused(t *testing.T) string {
 	t.Helper()
 	held, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
@@ -108,7 +108,8 @@ func TestDriver(t *testing.T) {
 	devicetest.Run(t, tcp.Driver{}, devices.Settings{"address": model.String(serve(t, nil, say("220 mail.example.org ESMTP\r\n")))})
 }
 
-// TestConversations holds what each way of answering gives. The time limit is what devicetest.Poll checks.
+// TestConversations checks the result of each server behaviour. devicetest.Poll checks the time
+// limit.
 func TestConversations(t *testing.T) {
 	t.Cleanup(func() { goleak.VerifyNone(t) })
 	short := 300 * time.Millisecond

@@ -52,16 +52,17 @@ func benchRequest() *logs.LogsData {
 	}}}
 }
 
-// perRecord reports what a record takes of the processor, with the collector of garbage, whatever else the machine does.
+// perRecord reports the CPU time per record, including garbage collection, independent of other load.
 func perRecord(b *testing.B, before time.Duration, bytes int) {
 	b.ReportMetric(float64(processor(b)-before)/float64(b.N*benchRecords), "cpu-ns/record")
 	b.ReportMetric(float64(bytes)/benchRecords, "bytes/record")
 }
 
-// heap is as much as a small node has. With the few megabytes of the benchmark alone the collector would run after every third request.
+// heap simulates a small node's heap. With only the benchmark's few megabytes, the garbage collector
+// would run after every third request.
 var heap = make([]byte, 64<<20)
 
-// processor is how long this process has computed so far.
+// processor returns the CPU time that this process has used.
 func processor(b *testing.B) time.Duration {
 	runtime.KeepAlive(heap)
 	var used syscall.Rusage
@@ -88,7 +89,8 @@ func BenchmarkProtobuf(b *testing.B) {
 	perRecord(b, before, len(raw))
 }
 
-// BenchmarkGenerated is what the generated code takes for the first half of that: to make messages, of which events are not made yet.
+// BenchmarkGenerated measures the generated code for the first half of that work: decoding messages,
+// without making events.
 func BenchmarkGenerated(b *testing.B) {
 	raw, err := proto.Marshal(benchRequest())
 	if err != nil {

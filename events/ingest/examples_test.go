@@ -34,8 +34,8 @@ func show(events []model.Event) string {
 	return out.String()
 }
 
-// examples runs read for each request in an archive, and compares with the events that stand behind it there. With BANYAN_UPDATE=1 they are written instead, and want
-// to be read.
+// examples runs read for each request in an archive, and compares the result with the events that
+// follow it there. BANYAN_UPDATE=1 rewrites those instead; review the changes.
 func examples(t *testing.T, name string, read func(t *testing.T, request string) string) {
 	archive, err := txtar.ParseFile(name)
 	if err != nil {
@@ -88,7 +88,7 @@ func TestOTLPExamples(t *testing.T) {
 
 var idInDigits = regexp.MustCompile(`("(?:traceId|spanId)": *")([0-9a-fA-F]+)"`)
 
-// asProtobuf is the same request in protobuf, by the code of others.
+// asProtobuf encodes the same request as protobuf, with third-party code.
 func asProtobuf(t *testing.T, request string) []byte {
 	request = idInDigits.ReplaceAllStringFunc(request, func(found string) string {
 		parts := idInDigits.FindStringSubmatch(found)

@@ -17,7 +17,7 @@ import (
 	"banyan/model"
 )
 
-// What is here writes requests by hand, and says by its own means which events they are.
+// This file encodes requests by hand, and independently works out the expected events.
 
 // named is a value with a name. Values are string, bool, int64, float64, []byte, []any and []named.
 type named struct {

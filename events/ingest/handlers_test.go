@@ -115,7 +115,8 @@ func TestOTLPAnswers(t *testing.T) {
 	}
 }
 
-// TestRefusals: what can be different the next time is answered so that senders keep their events and come again.
+// TestRefusals checks that temporary failures get a status that makes senders keep their events and
+// retry.
 func TestRefusals(t *testing.T) {
 	for _, test := range []struct {
 		fail   error
@@ -170,7 +171,8 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// TestWhatDidNotComeMayComeAgain: a line that was slow, or a node that stops, is no reason to throw events away.
+// TestWhatDidNotComeMayComeAgain checks that a slow connection or a stopping node does not make
+// senders discard events.
 func TestWhatDidNotComeMayComeAgain(t *testing.T) {
 	for _, why := range []error{os.ErrDeadlineExceeded, context.Canceled} {
 		for _, encoding := range []string{"", "gzip"} {
@@ -208,7 +210,7 @@ func TestPlainAnswers(t *testing.T) {
 	}
 }
 
-// TestBigOTLPComesInParts: success is told when the last part is kept.
+// TestBigOTLPComesInParts checks that success is returned only once the last part is stored.
 func TestBigOTLPComesInParts(t *testing.T) {
 	wire, _, all := newGenerator(t).otlpRequest(250)
 	to := &memory{}
@@ -221,7 +223,8 @@ func TestBigOTLPComesInParts(t *testing.T) {
 	}
 }
 
-// TestPartsAreNoLongerThanALogTakes: a resource is said once, and stands in each of its events. So what a collector usually sends can be much longer as events.
+// TestPartsAreNoLongerThanALogTakes checks that batches fit the log's limit. A resource is sent once
+// but copied into each of its events, so a typical request can be much larger as events.
 func TestPartsAreNoLongerThanALogTakes(t *testing.T) {
 	resource := lengthField(nil, 1, pairsWire(nil, 1, []named{{"cluster", strings.Repeat("x", 1000)}}))
 	wire := lengthField(nil, 1, append(resource, lengthField(nil, 2, []byte(strings.Repeat("\x12\x00", 8192)))...))
@@ -257,7 +260,7 @@ func (c *counting) Record(_ context.Context, events []model.Event) (int, error) 
 	return len(events), nil
 }
 
-// allocated is how many bytes do takes from the memory, those that are free again included.
+// allocated returns how many bytes do allocates, including those freed again.
 func allocated(do func()) uint64 {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -266,7 +269,8 @@ func allocated(do func()) uint64 {
 	return after.TotalAlloc - before.TotalAlloc
 }
 
-// TestBombs: what is small and wants to be big costs what its limits say. Slices that grow leave five times their size behind, which is counted here, too.
+// TestBombs checks that small requests that expand hugely cost no more than the limits allow. Growing
+// slices allocate five times their final size, which is counted too.
 func TestBombs(t *testing.T) {
 	needs.Time(t)
 	const limit = 1 << 20

@@ -30,7 +30,8 @@ func otlpJSON(t testing.TB, m proto.Message) string {
 	})
 }
 
-// TestLongNamesCostNothing: a request may be one name of underscores. To make another of each of them would hold a processor for hours.
+// TestLongNamesCostNothing sends a request that is one name made of underscores. Building a new name
+// for each underscore would take hours of CPU time.
 func TestLongNamesCostNothing(t *testing.T) {
 	long := strings.Repeat("_", 4096)
 	if made := testing.AllocsPerRun(1, func() { camelCase(long) }); made != 0 {
@@ -41,7 +42,8 @@ func TestLongNamesCostNothing(t *testing.T) {
 	}
 }
 
-// TestTextsThatAreNoUTF8 come from old files. The message is repaired for people, and its true bytes stand beside it.
+// TestTextsThatAreNoUTF8 covers invalid UTF-8, as from old files. The message is repaired for
+// display, and the original bytes are stored beside it.
 func TestTextsThatAreNoUTF8(t *testing.T) {
 	cfg := Config{}.validate()
 	record := pairsWire(lengthField(nil, 5, anyWire("T\xfcr 3 auf")), 6, []named{{"Geb\xe4ude", "S\xfcd"}})

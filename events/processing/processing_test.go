@@ -69,7 +69,8 @@ func TestProcessors(t *testing.T) {
 	}
 }
 
-// TestTooMuchIsLeftOut: an event stays one that can be kept, whatever is found in it, and what it had stays as it was.
+// TestTooMuchIsLeftOut checks that an event stays within the storage limits whatever is extracted
+// from it, and keeps its original content.
 func TestTooMuchIsLeftOut(t *testing.T) {
 	var text strings.Builder
 	for i := range 400 {
@@ -107,7 +108,7 @@ func TestWrongProcessors(t *testing.T) {
 	}
 }
 
-// FuzzProcess: whatever a text is, what is found in it makes an event that can be kept.
+// FuzzProcess checks that processing any text gives an event that can be stored.
 func FuzzProcess(f *testing.F) {
 	var chains []Chain
 	for _, p := range []Processor{

@@ -30,7 +30,7 @@ func everyKind() []Rule {
 	return rules
 }
 
-// drawn are events as they come in: most at once, some a little later, some too late.
+// drawn returns random events in arrival order: most on time, some slightly late, some too late.
 func drawn(draw *rand.Rand, count int) []*condition.Subject {
 	var all []*condition.Subject
 	at := 0.0
@@ -48,7 +48,8 @@ func drawn(draw *rand.Rand, count int) []*condition.Subject {
 	return all
 }
 
-// TestFindingsDependOnEventsAlone: an engine that was saved and restored anywhere finds what one finds that never stopped, however often either is told the time.
+// TestFindingsDependOnEventsAlone checks that an engine saved and restored at any point has the same
+// findings as one that never stopped, however often either clock is advanced.
 func TestFindingsDependOnEventsAlone(t *testing.T) {
 	needs.Time(t)
 	draw := seedtest.Rand(t)
@@ -89,8 +90,9 @@ func TestFindingsDependOnEventsAlone(t *testing.T) {
 	}
 }
 
-// TestBehindFindings: what a finding stands for is found again, all of it and nothing else. Where events did not come in the order in which they happened, one can be
-// found that came when the finding was over; and those that a rule waits for are found as well where they came before it did.
+// TestBehindFindings checks that exactly the events behind a finding can be found again. With
+// out-of-order events, the result may include one that arrived after the finding ended. Awaited
+// events are found even if they arrived before the rule began to wait.
 func TestBehindFindings(t *testing.T) {
 	needs.Time(t)
 	draw := seedtest.Rand(t)
@@ -134,7 +136,7 @@ func TestBehindFindings(t *testing.T) {
 	}
 }
 
-// TestWhatFollowsIsMissed: also an event that is waited for, or that must not come, is known to have come late.
+// TestWhatFollowsIsMissed checks that an awaited or forbidden event is also recognized as late.
 func TestWhatFollowsIsMissed(t *testing.T) {
 	for _, rule := range []Rule{{Then: `name == "in"`}, {Unless: `name == "in"`}} {
 		rule.ID, rule.When, rule.Count, rule.Window, rule.Severity = ruleID, `name == "fail"`, 1, time.Minute, model.SeverityInfo
@@ -152,7 +154,8 @@ func TestWhatFollowsIsMissed(t *testing.T) {
 	}
 }
 
-// texts are findings in an order of their own: when one ends is told with the next event or with the time, whichever comes first.
+// texts returns findings in sorted order, since an end is reported with either the next event or the
+// next clock tick.
 func texts(found []model.Event) []string {
 	all := make([]string, len(found))
 	for i := range found {
@@ -162,7 +165,8 @@ func texts(found []model.Event) []string {
 	return all
 }
 
-// TestNumbersAreGivenOnce: a rule that was changed, or idle for a while, also over a restart, numbers its findings on.
+// TestNumbersAreGivenOnce checks that a rule continues its finding numbers after a change, an idle
+// period or a restart.
 func TestNumbersAreGivenOnce(t *testing.T) {
 	rule := Rule{ID: ruleID, When: "true", Count: 1, Window: time.Second, By: []string{"source"}, Severity: model.SeverityInfo}
 	e, last := &Engine{}, int64(0)

@@ -9,8 +9,8 @@ import (
 	"banyan/model"
 )
 
-// BenchmarkObserve has 1,000 rules, of which a hundred ask for no value of any part, and events that each matter to three, with state for 100,000 keys.
-// Without the index each rule is tried on each event.
+// BenchmarkObserve has 1,000 rules, a hundred of which require no specific value, with state for
+// 100,000 keys. Each event matches three. Without the index, each rule is tried on each event.
 func BenchmarkObserve(b *testing.B) {
 	for _, indexed := range []bool{true, false} {
 		b.Run(fmt.Sprintf("index=%t", indexed), func(b *testing.B) {

@@ -7,7 +7,8 @@ import (
 	"banyan/model"
 )
 
-// TestAwayLetsAbsenceWait: after a long time away for a whole window, after a short one only a little longer.
+// TestAwayLetsAbsenceWait checks that an absence rule waits a whole window after a long downtime, and
+// only a little longer after a short one.
 func TestAwayLetsAbsenceWait(t *testing.T) {
 	for _, c := range []struct{ away, told time.Duration }{
 		{0, time.Hour}, {time.Second, time.Hour + 20*time.Second}, {10 * time.Minute, 90 * time.Minute}, {10 * time.Hour, 11*time.Hour + 20*time.Minute},

@@ -10,13 +10,14 @@ import (
 	"banyan/model"
 )
 
-// TestIncidentOfIncidents: what is found at several sites is one finding above them, which names them and, once they have told how it ended, stands for all that happened.
+// TestIncidentOfIncidents checks that findings at several sites become one finding above them. It
+// names the sites and, once they have sent their final reports, counts all their events.
 func TestIncidentOfIncidents(t *testing.T) {
 	all := Rule{By: []string{"user"}, Distinct: "path", Count: 2, Window: time.Minute, Message: "{count} of {user} at {distinct}"}
 	for when, want := range map[string]string{
 		`name == "incident"`: "6 of x at /north, /south; end: 16 of x at /north, /south, /west", // 5 + 4 + 7
 		`severity >= info`:   "6 of x at /north, /south; end: 16 of x at /north, /south, /west",
-		// Who counts only the last word counts all that it stands for.
+		// A rule that counts only final reports counts all the events behind them.
 		`name == "incident_end"`: "9 of x at /north, /south; end: 16 of x at /north, /south, /west",
 	} {
 		all.When, all.ID, all.Severity = when, ruleID, model.SeverityCritical
@@ -52,7 +53,8 @@ func TestIncidentOfIncidents(t *testing.T) {
 	}
 }
 
-// TestLastWordsMayComeLate: as after an outage, but they belong to nothing that began after them.
+// TestLastWordsMayComeLate checks that final reports may arrive late, as after an outage, but are not
+// attributed to anything that began after them.
 func TestLastWordsMayComeLate(t *testing.T) {
 	for _, c := range []struct {
 		committed string

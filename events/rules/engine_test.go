@@ -29,7 +29,7 @@ func happen(text string) *condition.Subject {
 	return s
 }
 
-// told is what is found, as short texts.
+// told renders findings as short texts.
 func told(found []model.Event) string {
 	var all []string
 	for i := range found {

@@ -11,7 +11,8 @@ import (
 	"banyan/model"
 )
 
-// flood gives an engine events that all have other messages, so long, of so many sources.
+// flood gives an engine events with distinct messages of a given length, from a given number of
+// sources.
 func flood(e *Engine, events, sources, length int) {
 	s := happen("1 a x")
 	for i := range events {
@@ -26,7 +27,8 @@ func hourly(number, count int, by []string, distinct string) Rule {
 	return Rule{ID: model.ContextID{Number: uint64(number)}, When: "true", Count: count, By: by, Distinct: distinct, Window: time.Hour, Severity: model.SeverityInfo}
 }
 
-// TestMemoryIsCounted: what rules remember takes about as many bytes as they count, and none of it is left out.
+// TestMemoryIsCounted checks that the size that rules account for their state is close to its real
+// heap use.
 func TestMemoryIsCounted(t *testing.T) {
 	needs.Time(t)
 	for name, c := range map[string]struct {
@@ -70,7 +72,8 @@ func heapTaken() int {
 	return int(stats.HeapAlloc)
 }
 
-// TestRuleThatRemembersTooMuchIsStopped: it alone, and where all together do, the one that remembers the most.
+// TestRuleThatRemembersTooMuchIsStopped checks that only the rule over its limit is stopped, and that
+// the largest is stopped when the total is over the limit.
 func TestRuleThatRemembersTooMuchIsStopped(t *testing.T) {
 	e := &Engine{Memory: 1 << 20}
 	greedy, modest := hourly(1, 256, []string{"source"}, "message"), hourly(2, 10, []string{"source"}, "")

@@ -9,8 +9,8 @@ import (
 	"banyan/model"
 )
 
-// TestLookAtLateEventsIsBounded: what was found around late events, what was told of it, and how many groups they belong to, all count as remembered. Where that is too much, nothing
-// is told otherwise.
+// TestLookAtLateEventsIsBounded checks that re-evaluating late events counts its findings, the
+// earlier reports and its groups towards the state limit. Over the limit, no report is revised.
 func TestLookAtLateEventsIsBounded(t *testing.T) {
 	for name, c := range map[string]struct {
 		count int
@@ -37,7 +37,8 @@ func TestLookAtLateEventsIsBounded(t *testing.T) {
 	}
 }
 
-// TestWhatFollowsIsBounded: events that a rule waits for are remembered for some seconds, and count as well.
+// TestWhatFollowsIsBounded checks that awaited events, which are retained for some seconds, count
+// towards the limit too.
 func TestWhatFollowsIsBounded(t *testing.T) {
 	e := &Engine{Memory: 1 << 20}
 	if err := e.Set([]Rule{{ID: ruleID, When: `name == "fail"`, Then: `name == "in"`, By: []string{"message"}, Count: 1, Window: time.Second, Severity: model.SeverityInfo}}); err != nil {

@@ -111,7 +111,7 @@ func (p *past) comes(s *condition.Subject) {
 	p.keep(p.engine.Findings())
 }
 
-// review looks at late events, and reports whether there is nothing more to say about them.
+// review re-evaluates late events, and reports whether it has finished with them.
 func (p *past) review() bool {
 	missed := p.engine.Missed(p.rule.ID)
 	if missed.First == 0 {
@@ -128,7 +128,8 @@ func (p *past) review() bool {
 	return again == 0
 }
 
-// ends lets time go by until everything is over, and returns the last word about each group and window.
+// ends advances time until all windows have ended, and returns the final report for each group and
+// window.
 func (p *past) ends() []string {
 	p.now += model.Time(time.Hour)
 	p.engine.Advance(p.now)
@@ -157,7 +158,7 @@ func (p *past) ends() []string {
 	return all
 }
 
-// drawnRule is a small rule of one of the kinds that do not ask what is usual.
+// drawnRule returns a small random rule of a kind that needs no baseline.
 func drawnRule(draw *rand.Rand) Rule {
 	r := Rule{ID: ruleID, When: `name == "fail"`, Count: 1 + draw.IntN(3), Window: time.Duration(3+draw.IntN(20)) * time.Second, Severity: model.SeverityInfo, Message: "{count}"}
 	if draw.IntN(3) > 0 {
@@ -178,8 +179,9 @@ func drawnRule(draw *rand.Rand) Rule {
 	return r
 }
 
-// TestFinalWordsAreTheSame: whether events come at once, after an outage, or then in pieces of any order, the last word about each group and window is the same, and is not
-// said again; also where the node was killed in between.
+// TestFinalWordsAreTheSame checks that the final report for each group and window is the same, and is
+// not repeated, whether events arrive on time, after an outage, or in pieces of any order. This also
+// holds if the node is killed in between.
 func TestFinalWordsAreTheSame(t *testing.T) {
 	draw := seedtest.Rand(t)
 	changed, found := 0, 0
@@ -222,7 +224,8 @@ func TestFinalWordsAreTheSame(t *testing.T) {
 	}
 }
 
-// TestOvertakenOnTheWay: of two events of two nodes the second one can come first, and nothing is late. What follows what is still right in the end.
+// TestOvertakenOnTheWay has the second of two nodes' events arrive first, with neither being late.
+// The sequence must still be evaluated correctly in the end.
 func TestOvertakenOnTheWay(t *testing.T) {
 	for _, rule := range []Rule{{Then: `name == "in"`}, {Unless: `name == "in"`}} {
 		rule.ID, rule.When, rule.Count, rule.Window, rule.Severity = ruleID, `name == "fail"`, 1, 10*time.Second, model.SeverityInfo
@@ -242,7 +245,8 @@ func TestOvertakenOnTheWay(t *testing.T) {
 	}
 }
 
-// TestEndlessIsToldOnce: of what began too long ago to look there nothing is said anew, while a burst in it is found.
+// TestEndlessIsToldOnce checks that a finding that began too long ago to re-evaluate is not reported
+// again, while a burst within it is found.
 func TestEndlessIsToldOnce(t *testing.T) {
 	for _, c := range []struct{ count, want int }{{1, 1}, {10, 1}} {
 		p := newPast(t, Rule{ID: ruleID, When: "true", Count: c.count, Window: time.Minute, Severity: model.SeverityInfo})
@@ -261,7 +265,8 @@ func TestEndlessIsToldOnce(t *testing.T) {
 	}
 }
 
-// TestTooMuchCameLate: where more came late than a rule can remember, nothing that was told is taken back.
+// TestTooMuchCameLate checks that no finding is revoked if more events arrive late than a rule can
+// hold.
 func TestTooMuchCameLate(t *testing.T) {
 	needs.Time(t)
 	p := newPast(t, Rule{ID: ruleID, When: "true", By: []string{"source"}, Count: 3, Window: time.Hour, Severity: model.SeverityInfo})
@@ -280,7 +285,8 @@ func TestTooMuchCameLate(t *testing.T) {
 	}
 }
 
-// TestManyPassBeforeLateEvents: what had its time is forgotten while it is looked at late events, however many that are.
+// TestManyPassBeforeLateEvents checks that expired state is dropped during a re-evaluation, however
+// many events it covers.
 func TestManyPassBeforeLateEvents(t *testing.T) {
 	needs.Time(t)
 	p := newPast(t, Rule{ID: ruleID, When: "true", By: []string{"source"}, Count: 3, Window: 10 * time.Second, Severity: model.SeverityInfo})

@@ -81,7 +81,8 @@ func TestOneRuleForgetsItsOldest(t *testing.T) {
 	}
 }
 
-// TestOddEventsHarmNobody: an event from a clock that is ahead, and one that says to stand for more than there can be, spoil neither what is found nor when.
+// TestOddEventsHarmNobody checks that neither an event from a clock that is ahead nor one with an
+// impossible count affects the findings or their timing.
 func TestOddEventsHarmNobody(t *testing.T) {
 	e := &Engine{}
 	rules := []Rule{

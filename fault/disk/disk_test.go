@@ -64,7 +64,7 @@ func (m *machine) must(err error) {
 	}
 }
 
-// write writes a file and, where it is told to, keeps it and its name.
+// write writes a file, and optionally syncs it and its directory entry.
 func (m *machine) write(name string, content []byte, sync, syncName bool) {
 	m.Helper()
 	f, err := os.Create(m.path(name))
@@ -89,7 +89,8 @@ func syncDir(name string) error {
 	return dir.Sync()
 }
 
-// TestWhatACutTakes: what was kept is there after each of many cuts, and of what was not each part is missing at some time.
+// TestWhatACutTakes checks that synced data survives each of many power cuts, and that each unsynced
+// part is lost in some of them.
 func TestWhatACutTakes(t *testing.T) {
 	m := start(t, 1)
 	whole := bytes.Repeat([]byte("0123456789abcdef"), 1024)
@@ -133,7 +134,8 @@ func TestWhatACutTakes(t *testing.T) {
 	}
 }
 
-// TestFailedSyncForgets: after an fsync that failed the next one succeeds and keeps nothing of what the first one was for.
+// TestFailedSyncForgets checks that after a failed fsync the next one succeeds, without persisting
+// the data of the first.
 func TestFailedSyncForgets(t *testing.T) {
 	lost := 0
 	for seed := range uint64(20) {
@@ -169,7 +171,8 @@ func TestFailedSyncForgets(t *testing.T) {
 	}
 }
 
-// TestPlannedCut: from the step of the plan on nothing comes to the disk, and nothing is said to be kept.
+// TestPlannedCut checks that from the planned step on, nothing reaches the disk and nothing is
+// reported as synced.
 func TestPlannedCut(t *testing.T) {
 	m := start(t, 3)
 	m.write("a", []byte("before"), true, true)
@@ -194,7 +197,8 @@ func TestPlannedCut(t *testing.T) {
 	}
 }
 
-// TestRoom: a full disk says so, takes what fits, and has room again.
+// TestRoom checks that a full disk returns an error, accepts what fits, and recovers when space is
+// freed.
 func TestRoom(t *testing.T) {
 	m := start(t, 4)
 	m.SetRoom(64 << 10)

@@ -7,7 +7,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// FuzzArguments: no words of a command line make a command panic, and what they are read as says the same when it is written.
+// FuzzArguments checks that no command-line argument causes a panic, and that parsed values
+// round-trip.
 func FuzzArguments(f *testing.F) {
 	for _, seed := range []string{"a=b", "a:=1", "a:={\"b\":[1e999,null]}", "/devices/**=view", "/** administer", "65535d", "-1h", "/a/b:c", "9007199254740993", "=", ":=", "[[[["} {
 		f.Add(seed)

@@ -16,11 +16,12 @@ import (
 	"connectrpc.com/connect"
 )
 
-// cutOff is a node that answers a question for a request with what comes next, and then with the last one.
+// cutOff is a node that answers each query about a request with its next scripted answer, and then
+// repeats the last.
 type cutOff struct {
 	apiv1connect.TreeServiceClient
 	until   string
-	answers []any // an error, or the fate
+	answers []any // an error, or the outcome
 	asked   int
 }
 
@@ -33,7 +34,7 @@ func (n *cutOff) Requests(_ context.Context, q *apiv1.RequestsRequest) (*apiv1.R
 	return &apiv1.RequestsResponse{Requests: []*apiv1.RequestInfo{{Id: q.GetId(), Fate: answer.(string), Until: n.until}}}, nil
 }
 
-// loggedIn has a token, and nobody who logs in again.
+// loggedIn has a token, and no way to log in again.
 type loggedIn struct{}
 
 func (loggedIn) Token() string { return "token" }
@@ -42,7 +43,8 @@ func (loggedIn) Renew(context.Context, *Client) (string, error) {
 	return "", &model.Error{Kind: model.KindUnauthenticated, Detail: "the session has ended"}
 }
 
-// TestAwait: a node that does not answer for a while is asked again until the request's time is over, and whenever the wait ends early the request is named.
+// TestAwait checks that an unresponsive node is polled until the request expires, and that the
+// request is named whenever the wait ends early.
 func TestAwait(t *testing.T) {
 	broken := connect.NewError(connect.CodeUnavailable, errors.New("connection reset"))
 	ended := connect.NewError(connect.CodeUnauthenticated, errors.New("no valid token was given"))

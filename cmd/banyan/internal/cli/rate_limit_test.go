@@ -10,7 +10,8 @@ import (
 	"connectrpc.com/connect"
 )
 
-// TestPatience: what was refused for a while is asked again when the node said, and everything else once.
+// TestPatience checks that a rate-limited request is retried after the delay that the node gives, and
+// that any other is sent once.
 func TestPatience(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tooOften := connect.NewError(connect.CodeResourceExhausted, errors.New("too many requests"))

@@ -28,8 +28,8 @@ func someValues() []model.Value {
 	}
 }
 
-// TestReadingIsTheModels: what --json prints is, character by character, the JSON form of model.Reading; but for escapes of what acts on a
-// terminal, which mean the same.
+// TestReadingIsTheModels checks that --json prints exactly the JSON form of model.Reading, except for
+// equivalent escapes of terminal control characters.
 func TestReadingIsTheModels(t *testing.T) {
 	for _, value := range someValues() {
 		said := model.Reading{

@@ -7,7 +7,8 @@ import (
 	"banyan/model"
 )
 
-// TestPlainKeysOutlastSignals: no second signal kills the program while a backup that is taken apart lies on the disk, and the next one does when it is gone.
+// TestPlainKeysOutlastSignals checks that a second signal does not kill the program while a decrypted
+// backup is on the disk, and that the next one does once it is removed.
 func TestPlainKeysOutlastSignals(t *testing.T) {
 	var keys PlainKeys
 	ctx, interrupt := context.WithCancel(t.Context())

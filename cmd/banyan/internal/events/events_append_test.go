@@ -15,7 +15,8 @@ func TestWindowsLineEndsAreNotPartOfTheMessage(t *testing.T) {
 	}
 }
 
-// FuzzLines: whatever comes on the standard input is there line by line, byte for byte, in the message or beside it.
+// FuzzLines checks that each line of standard input is preserved byte for byte, in the message or
+// beside it.
 func FuzzLines(f *testing.F) {
 	for _, seed := range []string{"a\nb", "", "\n\n", "\xff\n\x00", "a\r\n"} {
 		f.Add(seed)

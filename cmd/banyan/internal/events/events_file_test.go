@@ -26,7 +26,8 @@ func field(name, typ string, value any) *apiv1.EventField {
 	return &apiv1.EventField{Name: name, Type: typ, Value: v}
 }
 
-// TestEventsAsSheet: each field has its column, whichever events have it, and what is quoted comes back.
+// TestEventsAsSheet checks that each field gets a column, whichever events have it, and that quoted
+// text round-trips.
 func TestEventsAsSheet(t *testing.T) {
 	var out bytes.Buffer
 	c := &cli.Invocation{Out: &out}
@@ -92,7 +93,8 @@ func (s *slowSearches) Search(ctx context.Context, q *apiv1.SearchRequest) (*api
 	return answer, nil
 }
 
-// TestAllPagesAreSaved: however many there are, and however long they take together. With the oldest first none is held back.
+// TestAllPagesAreSaved checks that all pages are saved, however many there are and however long they
+// take in total. In oldest-first order, none is buffered.
 func TestAllPagesAreSaved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, newest := range []bool{false, true} {

@@ -39,7 +39,8 @@ func (r *recovering) Search(_ context.Context, q *apiv1.SearchRequest) (*apiv1.S
 	return &apiv1.SearchResponse{Events: []*apiv1.Event{copied}, Missing: []*apiv1.MissingNode{missing("berlin"), missing("munich")}}, nil
 }
 
-// TestLateAnswers: what missing nodes have follows once they answer, but for what was shown already; who stays away is named.
+// TestLateAnswers checks that events of missing nodes are printed once those answer, without repeats,
+// and that nodes that stay offline are named.
 func TestLateAnswers(t *testing.T) { synctest.Test(t, lateAnswers) }
 
 func lateAnswers(t *testing.T) {

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestReachedAt: a node that listens at one address can be reached there, with a certificate for it, without anything being said twice.
+// TestReachedAt checks that a node that listens on one address is reachable there and has a
+// certificate for it, without the address being configured twice.
 func TestReachedAt(t *testing.T) {
 	for _, test := range []struct {
 		api   string
@@ -35,7 +36,8 @@ func TestReachedAt(t *testing.T) {
 	}
 }
 
-// TestKeyBesideTheNode: a recovery key does not lie in the directory of the node, also where that is given by another name.
+// TestKeyBesideTheNode checks that the recovery key cannot be placed in the node's directory, even
+// through another name for it.
 func TestKeyBesideTheNode(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := errors.Join(os.Mkdir("node", 0o700), os.Symlink("node", "other")); err != nil {

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// TestNamesAreAskedForOnce: nobody waits for DNS, and it is asked once for each address.
+// TestNamesAreAskedForOnce checks that nothing waits for DNS, and that each address is looked up
+// once.
 func TestNamesAreAskedForOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, asked := newHostNames(time.Now), map[string]int{}

@@ -7,8 +7,8 @@ import (
 	"banyan/model"
 )
 
-// TestPatienceEnds: a neighbour that let three searches wait in vain is left in peace for a while, then one waits for it again; an answer, or that there is no connection,
-// makes up for all.
+// TestPatienceEnds checks that the circuit breaker opens after a peer lets three searches time out,
+// and later lets one through. A response, or a lost connection, resets it.
 func TestPatienceEnds(t *testing.T) {
 	var p breaker
 	now := time.Unix(1_000_000, 0)
@@ -43,7 +43,7 @@ func TestPatienceEnds(t *testing.T) {
 	step(silent, 4*time.Second, 0, false)
 }
 
-// TestOneSilenceCountsOnce: searches that wait at the same time have met one silence.
+// TestOneSilenceCountsOnce checks that concurrent timeouts count as one failure.
 func TestOneSilenceCountsOnce(t *testing.T) {
 	var p breaker
 	now := time.Unix(1_000_000, 0)

@@ -11,7 +11,8 @@ import (
 	"banyan/model"
 )
 
-// TestSizesOfNumbers: a number is told by one that is at most one in a hundred away, whatever its size, and classes are in the order of numbers.
+// TestSizesOfNumbers checks that a number of any magnitude is represented within 1 %, and that the
+// buckets are in numeric order.
 func TestSizesOfNumbers(t *testing.T) {
 	before := int32(math.MinInt32)
 	for _, x := range []float64{-math.MaxFloat64, -7, -1e-300, 0, math.SmallestNonzeroFloat64, 1e-9, 0.99, 1, 3, 1234.5, math.MaxFloat64} {
@@ -32,7 +33,7 @@ func TestSizesOfNumbers(t *testing.T) {
 	}
 }
 
-// TestSizesAreAsByHand: of numbers of every size as many are not greater than what is told as is said of it, to one in a hundred.
+// TestSizesAreAsByHand checks that percentiles are accurate to 1 % for numbers of every magnitude.
 func TestSizesAreAsByHand(t *testing.T) {
 	random := seedtest.Rand(t)
 	for range 300 {
@@ -53,7 +54,8 @@ func TestSizesAreAsByHand(t *testing.T) {
 	}
 }
 
-// TestTallyIsBounded: with more sorts of events than are counted apart, the others are counted together, and it is said.
+// TestTallyIsBounded checks that groups beyond the limit are counted together, and that the result
+// says so.
 func TestTallyIsBounded(t *testing.T) {
 	var all Tally
 	for i := range 3 * maxClasses {

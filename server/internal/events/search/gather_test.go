@@ -13,7 +13,7 @@ import (
 	"banyan/store"
 )
 
-// TestPageEndsWhenItIsFull: nobody is asked for more than one answer has room for.
+// TestPageEndsWhenItIsFull checks that no node is asked for more than fits in one response.
 func TestPageEndsWhenItIsFull(t *testing.T) {
 	asked := 0
 	big := func(_ context.Context, after model.EventPlace, _ int) (a branchAnswer) {
@@ -35,8 +35,9 @@ func TestPageEndsWhenItIsFull(t *testing.T) {
 	}
 }
 
-// TestPageEndsWhereSomebodyFallsSilent: a node behind another one answers when a page begins, and not when more is asked for. Who asks is not told that it is missing, so the page ends
-// before what it may have.
+// TestPageEndsWhereSomebodyFallsSilent has an indirect node answer at the start of a page but not
+// when more is requested. It is not reported as missing, so the page must end before any events that
+// it may have.
 func TestPageEndsWhereSomebodyFallsSilent(t *testing.T) {
 	berlin, silent := model.NodeID{7}, false
 	north := func(_ context.Context, after model.EventPlace, _ int) branchAnswer {
@@ -56,7 +57,8 @@ func TestPageEndsWhereSomebodyFallsSilent(t *testing.T) {
 	}
 }
 
-// TestSearchEndsExactly: where somebody says nothing, what others have is told when the time is over, and not a moment before or after.
+// TestSearchEndsExactly checks that with a silent node, the others' results are returned exactly at
+// the deadline.
 func TestSearchEndsExactly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		within := 900 * time.Millisecond

@@ -30,7 +30,8 @@ func tellsFrom(times ...model.Time) askBranch {
 	}
 }
 
-// TestManyAreAskedForLittle: of a thousand nodes each is asked for some events first, and only the one that has more of the page is asked again.
+// TestManyAreAskedForLittle checks that each of a thousand nodes is first asked for a few events, and
+// that only the one with more for the page is asked again.
 func TestManyAreAskedForLittle(t *testing.T) {
 	const nodes, limit = 1000, 100
 	var mu sync.Mutex
@@ -64,7 +65,8 @@ func TestManyAreAskedForLittle(t *testing.T) {
 	}
 }
 
-// TestSearchesShareTheirRoom: where searches hold as much as they may, a page is shorter, and the next one goes on behind it. Nothing is left out.
+// TestSearchesShareTheirRoom checks that a page is shortened when searches reach their shared memory
+// limit, and that the next page continues without a gap.
 func TestSearchesShareTheirRoom(t *testing.T) {
 	var held atomic.Int64
 	held.Store(maxGathered)
@@ -90,7 +92,8 @@ func TestSearchesShareTheirRoom(t *testing.T) {
 	}
 }
 
-// TestSharesFitTheirRoom: a search for a consumer asks for no more than it may keep, or its pages would be cut to a few events each.
+// TestSharesFitTheirRoom checks that a consumer's search requests no more than it may buffer.
+// Otherwise its pages would be cut to a few events each.
 func TestSharesFitTheirRoom(t *testing.T) {
 	for _, nodes := range []int{1, 8, 100} {
 		room := &memoryBudget{all: new(atomic.Int64), consumer: new(atomic.Int64)}

@@ -16,7 +16,8 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// TestWhySomebodyIsMissing: errors of a node that is asked, and of what lies between, are told as one of a few reasons.
+// TestWhySomebodyIsMissing checks that errors of a queried node, and of the route to it, map to a few
+// reasons.
 func TestWhySomebodyIsMissing(t *testing.T) {
 	for want, err := range map[linkv1.SearchOutcome]error{
 		linkv1.SearchOutcome_SEARCH_OUTCOME_VERSION: proto.FromStatus(status.Error(codes.Unimplemented, "unknown method Search")),
@@ -30,7 +31,8 @@ func TestWhySomebodyIsMissing(t *testing.T) {
 	}
 }
 
-// TestPageTellsOfNothingHidden: where a page ends with what is not for whoever asks, it is told about when that was, so that nothing is left out, and not where.
+// TestPageTellsOfNothingHidden checks that a page that ends on a hidden event has a cursor with only
+// an approximate time, which skips nothing and does not reveal the event's position.
 func TestPageTellsOfNothingHidden(t *testing.T) {
 	hidden := model.EventPlace{Committed: 1_760_000_000_123_456_000, EventSource: model.EventSource{Origin: model.NodeID{7}}, Number: 9}
 	for _, newest := range []bool{false, true} {
@@ -43,7 +45,7 @@ func TestPageTellsOfNothingHidden(t *testing.T) {
 		if next := s.cursor([]model.KeptEvent{told}, hidden); next != told.Place() {
 			t.Errorf("behind an event that is told: %v", next)
 		}
-		s.After = hidden // an event that was told, and what is hidden came right behind it
+		s.After = hidden // a returned event, directly followed by the hidden one
 		s.After.Number--
 		if newest {
 			s.After.Number += 2
@@ -54,7 +56,8 @@ func TestPageTellsOfNothingHidden(t *testing.T) {
 	}
 }
 
-// TestNeighboursLeaveRoom: whoever searches over a link waits for others of that link, whatever they are called, and takes no turns of people here.
+// TestNeighboursLeaveRoom checks that searches over a link share that link's concurrency limit,
+// whatever their user names, and use none of the local users' slots.
 func TestNeighboursLeaveRoom(t *testing.T) {
 	a := &Searcher{Searching: make(chan struct{}, MostSearches)}
 	of := func(i int) Turns {

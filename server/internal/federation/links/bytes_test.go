@@ -8,7 +8,7 @@ import (
 	"banyan/tree"
 )
 
-// What a link carries counts by the day, goes on over restarts, and is projected from the last hour.
+// A link's traffic is counted per day, survives restarts, and is projected from the last hour.
 func TestCarriedByTheDay(t *testing.T) {
 	var in, out uint64
 	published := make(map[string]model.Sample)

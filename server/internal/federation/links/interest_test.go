@@ -24,8 +24,9 @@ func TestPacesAreChecked(t *testing.T) {
 	}
 }
 
-// Three links on top of each other, with random settings and looks at each tier: what each asks of the next is, path by path, the sum of what it is set to,
-// what is looked at there, and what the tier above asks of it.
+// Three links are stacked, with random settings and subscriptions at each tier. For each path, the
+// update rate that a link requests must combine its own setting, the local subscriptions, and the
+// request from the tier above.
 func TestInterestsAddUpOverTiers(t *testing.T) {
 	paces := []follow.Pace{{}, follow.Never, {Interval: time.Minute}, {Interval: time.Second, Deadband: 3}, {Deadband: 1}}
 	leaves := []string{"", "/a", "/a/x", "/a/y", "/b", "/b/x"}
@@ -35,7 +36,7 @@ func TestInterestsAddUpOverTiers(t *testing.T) {
 		asked, means := []*peering.Demand{nil}, make(map[string]follow.Pace) // the newest is what the tier above asks
 		for tier := range 3 {
 			base := paces[r.IntN(len(paces))]
-			here := strings.Repeat("/m", 3-tier) // where the lowest tier's tree hangs
+			here := strings.Repeat("/m", 3-tier) // where the lowest tier's tree is mounted
 			demand, looked := peering.NewDemand(follow.Never), make(map[string]follow.Pace)
 			for _, leaf := range leaves {
 				looked[leaf] = base
@@ -73,11 +74,12 @@ func TestInterestsAddUpOverTiers(t *testing.T) {
 	}
 }
 
-// Of what a consumer wants only that counts which lies where it is shown something: the rest is not its to want, and is told to nobody.
+// A consumer's requested rates count only for paths that it can see. The rest is ignored and not
+// forwarded.
 func TestInterestEndsAtTheExport(t *testing.T) {
 	root := model.MustPath("/sites")
 	patterns := []model.Pattern{model.MustPattern("/sites/berlin/**"), model.MustPattern("/secret/**")}
-	demand := consumerDemand(root, nil, reach(root, patterns)) // one that says nothing wants all that it sees live
+	demand := consumerDemand(root, nil, reach(root, patterns)) // a consumer that requests nothing gets all that it sees live
 	for path, live := range map[string]bool{"/sites/berlin": true, "/sites/berlin/a": true, "/sites/bonn": false, "/secret": false, "/secret/a": false, "/": false} {
 		if got := demand.Of(model.MustPath(path)).Live(); got != live {
 			t.Errorf("%s is wanted live: %v", path, got)

@@ -9,7 +9,8 @@ import (
 	"banyan/proto/linkv1"
 )
 
-// TestOffersAreBounded: a provider that names ever new starts of one node is followed for the newest of them, and one that names ever new nodes is refused.
+// TestOffersAreBounded checks that only the newest epochs are followed if a provider keeps reporting
+// new ones for a node, and that a provider that keeps reporting new nodes is refused.
 func TestOffersAreBounded(t *testing.T) {
 	needs.Time(t)
 	offers := map[model.EventSource][]model.CountedRange{}
@@ -36,7 +37,8 @@ func TestOffersAreBounded(t *testing.T) {
 	}
 }
 
-// TestManyPiecesAreFollowed: of a provider that has the events of one node in very many pieces the newest are copied, and everything of others.
+// TestManyPiecesAreFollowed checks that if one node's events are offered in very many pieces, the
+// newest pieces are copied, along with all events of other nodes.
 func TestManyPiecesAreFollowed(t *testing.T) {
 	log := &CopiedLog{Copying: &Copying{}, Offers: map[model.EventSource][]model.CountedRange{}}
 	offer, many := &linkv1.LogOffer{}, model.EventSource{Origin: model.NodeID{1}, Epoch: model.Epoch{Ordinal: 1, Random: 1}}

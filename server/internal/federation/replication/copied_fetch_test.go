@@ -10,7 +10,7 @@ import (
 	"banyan/store"
 )
 
-// TestOneEventHoldsUpNoOther: what is asked for in vain is passed over, until it is tried again.
+// TestOneEventHoldsUpNoOther checks that an event that cannot be fetched is skipped until its retry.
 func TestOneEventHoldsUpNoOther(t *testing.T) {
 	of := func(source byte, first, last uint64) model.EventRange {
 		return model.EventRange{EventSource: model.EventSource{Origin: model.NodeID{source}}, First: first, Last: last}
@@ -50,7 +50,8 @@ func TestOneEventHoldsUpNoOther(t *testing.T) {
 	}
 }
 
-// TestDamageHoldsUpNothingOlder: all that can be read comes, however long it takes to pass over what cannot.
+// TestDamageHoldsUpNothingOlder checks that all readable events are copied, however long it takes to
+// skip the unreadable ones.
 func TestDamageHoldsUpNothingOlder(t *testing.T) {
 	const all, first, last, alone = 6000, 2000, 3999, 5000 // a file is damaged, and one event
 	damaged := func(number uint64) bool { return first <= number && number <= last || number == alone }

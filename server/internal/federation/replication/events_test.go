@@ -2,7 +2,8 @@ package replication
 
 import "testing"
 
-// TestMoreIsLost: what a consumer had lost before a node heard of it is no news, nor is what it has told already; what comes in between is told together.
+// TestMoreIsLost checks that losses from before a node first heard of a consumer are not reported,
+// nor are those already reported. Losses in between are reported together.
 func TestMoreIsLost(t *testing.T) {
 	var there consumerLoss
 	for i, step := range []struct{ lost, more uint64 }{{7, 0}, {7, 0}, {19, 12}, {19, 0}, {20, 0}, {25, 0}} {
