@@ -211,7 +211,9 @@ func (d *Decider) decideLink(q *Question, out *Decision) {
 	out.Cause, out.Neighbour = CauseGrant, grant.Node
 	for _, s := range grant.Exports {
 		if right := s.rightOn(e); right > out.Has {
-			out.Has, out.Export, out.Withheld = right, s.name, s.withheldAction(e)
+			out.Has = right
+			out.Export = s.name
+			out.Withheld = s.withheldAction(e)
 		}
 	}
 	if left, rule := q.Principal.Scope.MatchEntity(e); left < out.Has {

@@ -132,7 +132,8 @@ func partKey(e Export, paths []model.Pattern, people Area) string {
 	}
 	form.Hide = canonical(form.Hide)
 	if !e.People {
-		form.PeoplePaths, form.PeopleKinds = minimal(people.Patterns), canonical(people.Kinds)
+		form.PeoplePaths = minimal(people.Patterns)
+		form.PeopleKinds = canonical(people.Kinds)
 	}
 	encoded, _ := json.Marshal(form) // patterns, names and booleans always encode
 	return string(encoded)

@@ -186,7 +186,8 @@ func (r *Restoring) stage(ctx context.Context, file, staging string) (Restored, 
 	}
 	done := Restored{Manifest: m, Restore: store.Restore{Time: r.Now(), Backup: m.Made, After: m.Chain.Last().Epoch}}
 	done.Restore.Hosts = strings.Join(r.Hosts, ",")
-	done.Restore.Holder, done.Restore.HolderAddresses = r.Holder, strings.Join(r.HolderAddresses, ",")
+	done.Restore.Holder = r.Holder
+	done.Restore.HolderAddresses = strings.Join(r.HolderAddresses, ",")
 	_, _ = rand.Read(done.Restore.ID[:]) // it never fails
 	if err := store.MarkRestored(ctx, filepath.Join(staging, partDatabase), done.Restore); err != nil {
 		return Restored{}, err

@@ -35,7 +35,8 @@ type textWriter struct {
 func (t *textWriter) add(text []byte) (id int64, template, digits []byte) {
 	template = append(t.scratch[:0], text...)
 	before := len(t.digits)
-	t.scratch, t.digits = template, takeDigits(t.digits, template)
+	t.scratch = template
+	t.digits = takeDigits(t.digits, template)
 	digits = t.digits[before:]
 
 	id, known := t.ids[string(template)]
@@ -131,7 +132,8 @@ func decodeTemplates(in input, rows int) (*templateColumn, error) {
 			return nil, errMalformed
 		}
 		// The content does not change while the block is in use.
-		c.templates[id], in.left = unsafe.String(unsafe.SliceData(in.left), length), in.left[length:]
+		c.templates[id] = unsafe.String(unsafe.SliceData(in.left), length)
+		in.left = in.left[length:]
 	}
 	return c, in.end()
 }

@@ -170,7 +170,8 @@ func (l *instance) adoptSchema(schema *model.Schema) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.schema, l.firstCommon = schema, schema.VariableIndex(VariableState)
+	l.schema = schema
+	l.firstCommon = schema.VariableIndex(VariableState)
 }
 
 // bind binds the context to a schema. It retries until it succeeds or ctx ends, unless the schema

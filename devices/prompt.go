@@ -94,7 +94,8 @@ func (p *prompts) add(now time.Time) {
 		return
 	}
 	p.due = later(now, later(p.last.Add(promptGap), p.full.Add(-(promptBurst-1)*promptEvery)))
-	p.last, p.full = p.due, later(p.full, now).Add(promptEvery)
+	p.last = p.due
+	p.full = later(p.full, now).Add(promptEvery)
 }
 
 // take clears the pending prompt. If another poll has served it early, its token is refunded.

@@ -98,8 +98,12 @@ func (m *Manager) apply(spec Spec, k kind, parentErr error) {
 // install puts a new instance in place of old, which may be nil. It starts when its predecessor
 // has ended.
 func (m *Manager) install(l, old *instance) {
-	l.id, l.sink, l.egress = l.spec.ID, m.config.Sink(l.spec.ID), l.spec.Egress
-	l.log, l.polling, l.pollGuard = m.config.Log, m.polling, &publishGuard{}
+	l.id = l.spec.ID
+	l.sink = m.config.Sink(l.spec.ID)
+	l.egress = l.spec.Egress
+	l.log = m.config.Log
+	l.polling = m.polling
+	l.pollGuard = &publishGuard{}
 	l.ready = make(chan struct{})
 	l.done = make(chan struct{})
 	l.wake = make(chan struct{}, 1)

@@ -94,7 +94,9 @@ func errorText(err error) string {
 		return err.Error()
 	}
 	bare := *e
-	bare.Op, bare.Path, bare.Name = "", model.Root, ""
+	bare.Op = ""
+	bare.Path = model.Root
+	bare.Name = ""
 	if e.Name != "" {
 		return e.Name + ": " + bare.Error()
 	}

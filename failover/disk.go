@@ -95,7 +95,9 @@ func (w *diskWatch) probe() {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.ended, w.took, w.began = time.Now(), time.Since(w.began), time.Time{}
+	w.ended = time.Now()
+	w.took = time.Since(w.began)
+	w.began = time.Time{}
 	if w.took >= SlowDisk {
 		w.slowEnd = w.ended
 	}

@@ -130,7 +130,8 @@ func Run(ctx context.Context, cfg GroupConfig) error {
 // runOnce opens the member's files, runs the member, and closes them.
 func runOnce(ctx context.Context, cfg GroupConfig) error {
 	cfg.DigestEvery = cmp.Or(cfg.DigestEvery, 10*time.Minute)
-	cfg.TailEntries, cfg.TailBytes = cmp.Or(cfg.TailEntries, 20_000), cmp.Or(cfg.TailBytes, 64<<20)
+	cfg.TailEntries = cmp.Or(cfg.TailEntries, 20_000)
+	cfg.TailBytes = cmp.Or(cfg.TailBytes, 64<<20)
 	if cfg.Reached == nil {
 		cfg.Reached = func(string) {}
 	}
@@ -239,7 +240,8 @@ func (g *Group) startRaft(memberCtx context.Context) (err error) {
 		return err
 	}
 
-	g.transport, g.gossip = newTransport(memberCtx, g), newGossip(g)
+	g.transport = newTransport(memberCtx, g)
+	g.gossip = newGossip(g)
 	// The library panics when it cannot read an entry. The log has recorded the cause by then.
 	defer func() {
 		if g.raft == nil && g.err() != nil {

@@ -141,7 +141,8 @@ func (r *Roster) admit(q *request, key string, now time.Time) error {
 	m.Standby = r.Invitations[at].Standby
 	m.Joining = true
 	m.Leaving = false
-	r.Members, r.Invitations = append(r.Members, m), slices.Delete(r.Invitations, at, at+1)
+	r.Members = append(r.Members, m)
+	r.Invitations = slices.Delete(r.Invitations, at, at+1)
 	return nil
 }
 

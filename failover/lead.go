@@ -80,7 +80,9 @@ func (g *Group) serveTerm(ctx, memberCtx context.Context, t *Term) (err error) {
 	running, stop := context.WithCancel(held)
 	defer stop()
 	defer context.AfterFunc(ctx, stop)()
-	t.lost, t.stop, t.ending = held.Done(), stop, running.Done()
+	t.lost = held.Done()
+	t.stop = stop
+	t.ending = running.Done()
 	g.leading.Lock()
 	defer g.leading.Unlock()
 	if await(running, func() raft.Future { return g.raft.Barrier(0) }) != nil || g.err() != nil || !t.isCurrent() {

@@ -39,7 +39,8 @@ func (e *Event) Clone() Event {
 	c.Name = strings.Clone(e.Name)
 	c.Source = strings.Clone(e.Source)
 	c.Message = strings.Clone(e.Message)
-	c.Fields, c.Raw = slices.Clone(e.Fields), slices.Clone(e.Raw)
+	c.Fields = slices.Clone(e.Fields)
+	c.Raw = slices.Clone(e.Raw)
 	for i, f := range c.Fields {
 		c.Fields[i].Name = strings.Clone(f.Name)
 		if f.Value.Type() == TypeString {

@@ -214,7 +214,8 @@ func budgetOf(ctx context.Context) *requestBudget {
 
 // budgeted wraps a service so that its calls are charged to the caller's budget.
 func budgeted(service grpc.ServiceDesc) *grpc.ServiceDesc {
-	service.Methods, service.Streams = slices.Clone(service.Methods), slices.Clone(service.Streams)
+	service.Methods = slices.Clone(service.Methods)
+	service.Streams = slices.Clone(service.Streams)
 	for at := range service.Methods {
 		inner := service.Methods[at].Handler
 		method := "/" + service.ServiceName + "/" + service.Methods[at].MethodName

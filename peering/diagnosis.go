@@ -165,7 +165,8 @@ func (h *Hub) identifyPeer(ctx context.Context, r *Reach, plan dialPlan, config 
 	e := s.addEndpoint(Dialled{Conn: r.Conn, Address: r.Address, IP: r.IP}, false)
 	r.Conn, r.Looked = nil, true
 	if s.tryOtherWays(ctx) != nil {
-		r.Address, r.Transport = plan.configured(r.Address, e.way), e.way.transport()
+		r.Address = plan.configured(r.Address, e.way)
+		r.Transport = e.way.transport()
 	} else {
 		r.Wrong = e.cause()
 	}
@@ -231,7 +232,8 @@ func (l *link) sanitizeReport(m *linkv1.InspectResponse, asked model.Time) *Told
 	}
 	m.Exports = m.Exports[:min(len(m.Exports), maxFeeds)]
 	for _, e := range m.Exports {
-		e.Name, e.Problem = pki.Printable(e.Name, maxReason), pki.Printable(e.Problem, maxReason)
+		e.Name = pki.Printable(e.Name, maxReason)
+		e.Problem = pki.Printable(e.Problem, maxReason)
 	}
 	return &Told{InspectResponse: m, At: now, Skew: time.Duration(m.Clock - int64(asked) - int64(now-asked)/2)}
 }

@@ -106,7 +106,8 @@ func (h *Hub) connectTo(ctx context.Context, plan dialPlan, config pki.Config) (
 	}
 	h.ways.remember(found.Address, found.way, h.now())
 	authenticated.peer.Address = plan.configured(found.Address, found.way)
-	authenticated.route, authenticated.transport = found.Route+found.way.path, found.way.transport()
+	authenticated.route = found.Route + found.way.path
+	authenticated.transport = found.way.transport()
 	return authenticated, nil
 }
 

@@ -69,7 +69,8 @@ func (s *dialSearch) run(ctx context.Context) (*endpoint, error) {
 // tryEachEndpoint tries the preferred way at every IP address of every address.
 func (s *dialSearch) tryEachEndpoint(ctx context.Context) *endpoint {
 	to := s.to
-	to.Addresses, to.SmallSegments = slices.Clone(to.Addresses), s.hub.ways.needSmall(to.Addresses)
+	to.SmallSegments = s.hub.ways.needSmall(to.Addresses)
+	to.Addresses = slices.Clone(to.Addresses)
 
 	var timeout time.Duration
 	for len(to.Addresses) > 0 {

@@ -163,7 +163,8 @@ func newLink(hub *Hub, cfg LinkConfig) *link {
 		l.members, l.stored = cfg.Members, cfg.Members
 	}
 	if cfg.Refused {
-		l.status.State, l.status.Detail = StateDisabled, cfg.Refusal.String()
+		l.status.State = StateDisabled
+		l.status.Detail = cfg.Refusal.String()
 	}
 	l.grace.begin(hub.now(), cfg.Grace)
 	l.due.Store(int64(never))
@@ -313,7 +314,8 @@ func (l *link) showStall(err error) {
 	changed := false
 	if l.status.State == StateConnecting && !explained {
 		changed = l.setState(StateConnecting, err.Error()+next)
-		l.status.Problem, l.status.Failed = err.Error(), l.hub.clock()
+		l.status.Problem = err.Error()
+		l.status.Failed = l.hub.clock()
 	}
 	l.mu.Unlock()
 

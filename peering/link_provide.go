@@ -103,7 +103,8 @@ func (l *link) addSession(hello *linkv1.Hello, conn *peerConn, cancel context.Ca
 	l.sessions = append(l.sessions, s)
 	l.endReason = nil
 	defer l.wake()
-	l.current, l.status.Version = conn, min(protocolVersion, hello.GetVersion())
+	l.current = conn
+	l.status.Version = min(protocolVersion, hello.GetVersion())
 	l.status.Address = conn.peer.Address
 	return s, nil
 }

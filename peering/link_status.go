@@ -207,7 +207,8 @@ func (l *link) continueOutage(added *feed) {
 		return
 	}
 
-	added.status.Since, l.status.Since = added.status.Heard, added.status.Heard
+	added.status.Since = added.status.Heard
+	l.status.Since = added.status.Heard
 	for _, f := range l.feeds {
 		l.status.Since = max(l.status.Since, f.status.Heard)
 	}
@@ -229,7 +230,8 @@ func (l *link) statusAsOf(now model.Time) Status {
 		l.aggregate(l.feedStatuses())
 	}
 	status := l.status
-	status.Grace, status.Returning = l.grace.left(now), l.returning(now)
+	status.Grace = l.grace.left(now)
+	status.Returning = l.returning(now)
 	l.status = saved // so that the next tick still sees the change and reports it
 	return status
 }
@@ -297,5 +299,6 @@ func (l *link) recordDisconnect(err error) {
 func (l *link) recordProblem(detail string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.status.Problem, l.status.Failed = detail, l.hub.clock()
+	l.status.Problem = detail
+	l.status.Failed = l.hub.clock()
 }

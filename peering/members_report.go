@@ -56,7 +56,8 @@ func (l *link) checkAddresses(ctx context.Context, learned *linkv1.LearnedAddres
 			reached = append(reached, r.Address)
 		}
 	}
-	learned.Checked, learned.Reached = true, strings.Join(reached, ",")
+	learned.Checked = true
+	learned.Reached = strings.Join(reached, ",")
 }
 
 // receiveUptake passes the report of a peer that dials this node to HubConfig.Reported.

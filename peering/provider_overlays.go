@@ -27,7 +27,8 @@ func (p *Provider) nextOverlays() (Out, bool) {
 		stale[i].Before = numbers[i]
 	}
 	p.pendingMark = max(p.pendingMark, passed)
-	p.announcedHead, p.announcedMark = samples, p.cfg.Marks.numberHead(samples)
+	p.announcedHead = samples
+	p.announcedMark = p.cfg.Marks.numberHead(samples)
 	// Hidden changes must not advance the announced head: the consumer would never reach it.
 	return Out{Frame: p.overlaysFrame(stale, min(changes, p.cfg.View.Head()), p.announcedMark)}, true
 }

@@ -16,7 +16,8 @@ func (p *Provider) welcome(hello *linkv1.Hello, now model.Time) error {
 	if p.hello != nil {
 		return model.Errorf(model.KindInvalid, "received a second hello")
 	}
-	p.hello, p.version = hello, min(protocolVersion, hello.GetVersion())
+	p.hello = hello
+	p.version = min(protocolVersion, hello.GetVersion())
 	if p.version >= 2 {
 		p.differences.limit = int64(min(hello.GetDifferencesMemory(), maxRemembered))
 	}

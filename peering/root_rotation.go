@@ -59,7 +59,9 @@ func (h *Hub) recordRefusal(who pki.Peer, err error) {
 		}
 		l.mu.Lock()
 		waits := l.status.State == StateConnecting || l.status.State == StateRefused
-		l.status.Problem, l.status.Failed, l.problem = err.Error(), l.hub.clock(), err
+		l.status.Problem = err.Error()
+		l.status.Failed = l.hub.clock()
+		l.problem = err
 		l.mu.Unlock()
 		if waits {
 			l.changeState(StateRefused, err.Error(), who.Address)

@@ -63,7 +63,9 @@ func (b *bulkConns) open(spare *peerConn) {
 			failed++
 		}
 		if len(wanting) > 0 && spare != nil {
-			b.bulk, spare, b.used = spare, nil, append(b.used, spare)
+			b.bulk = spare
+			b.used = append(b.used, spare)
+			spare = nil
 			sc.receiveBackups(b.bulk)
 		}
 		if b.bulk != nil {

@@ -260,7 +260,9 @@ func (s *staleness) install() {
 		if other, exists := merged[k]; exists {
 			o.Before = max(o.Before, other.Before)
 			if other.Since < o.Since {
-				o.Since, o.Hop, o.Nodes = other.Since, other.Hop, other.Nodes
+				o.Since = other.Since
+				o.Hop = other.Hop
+				o.Nodes = other.Nodes
 			}
 		}
 		merged[k] = o

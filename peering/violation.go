@@ -53,7 +53,9 @@ func (b *penalty) record(now model.Time, why error, limit time.Duration) {
 		b.times = 0
 	}
 	b.until = now + model.Time(retryDelay(b.times, limit))
-	b.last, b.times, b.why = now, b.times+1, why.Error()
+	b.last = now
+	b.times++
+	b.why = why.Error()
 }
 
 // left returns the remaining delay.

@@ -49,7 +49,8 @@ func (g *guardedConn) Read(p []byte) (int, error) {
 	if n > 0 && !g.begun {
 		g.begun = true
 		if p[0] != recordHandshake && !(g.dialled && p[0] == recordAlert) {
-			g.plaintext, g.first = true, quoted(string(p[:min(n, 12)]))
+			g.plaintext = true
+			g.first = quoted(string(p[:min(n, 12)]))
 			return 0, errGuard
 		}
 	}

@@ -189,7 +189,8 @@ func parseBody(body []byte) (Token, error) {
 	if len(body) < tokenFixed {
 		return Token{}, malformed
 	}
-	flags, seconds := body[2], int64(binary.BigEndian.Uint64(body[3:]))
+	flags := body[2]
+	seconds := int64(binary.BigEndian.Uint64(body[3:]))
 	if flags&^(flagProvider|flagJoinDials|flagRecovery|flagAgain) != 0 || seconds < 0 || seconds > maxSeconds {
 		return Token{}, malformed
 	}

@@ -57,7 +57,8 @@ func readVerdict(r io.Reader) (verdict, error) {
 	if err := json.Unmarshal(body, &v); err != nil {
 		return verdict{}, model.Errorf(model.KindInvalid, "the other end's verdict cannot be read: it speaks another protocol")
 	}
-	v.Refusal, v.Incident = Printable(v.Refusal, maxWordBytes), Printable(v.Incident, maxWordBytes)
+	v.Refusal = Printable(v.Refusal, maxWordBytes)
+	v.Incident = Printable(v.Incident, maxWordBytes)
 	v.Detail = Printable(v.Detail, maxDetailBytes)
 	if v.Kind == model.KindInternal || v.Kind > model.KindUnknownFate {
 		v.Kind = model.KindUnauthenticated

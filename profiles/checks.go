@@ -120,7 +120,8 @@ func Reaches(parents map[string][]string, from, to string) bool {
 	seen := map[string]bool{}
 	for open := slices.Clone(parents[from]); len(open) > 0; open = open[1:] {
 		if !seen[open[0]] {
-			seen[open[0]], open = true, append(open, parents[open[0]]...)
+			seen[open[0]] = true
+			open = append(open, parents[open[0]]...)
 		}
 	}
 	return seen[to]
@@ -154,7 +155,8 @@ func (p *Profile) ReadCheck(s *Source, c DeviceCheck) DeviceCheck {
 	c.Warning = level(s, "warning", c.Warning, k.Warning, k.WarningWhen, k.WarningLimit, numeric)
 	c.Critical = level(s, "critical", c.Critical, k.Critical, k.CriticalWhen, k.CriticalLimit, numeric)
 	c.OKWhen(All(p.healthyStates(s, &k), k.OKWhen))
-	c.Unless, c.Transient = Any(c.Unless, k.Unless), cmp.Or(k.Transient, c.Transient)
+	c.Unless = Any(c.Unless, k.Unless)
+	c.Transient = cmp.Or(k.Transient, c.Transient)
 	c.Where = All(c.Where, k.Where)
 	c.Measure = k.Measure
 	c.Unit = k.Unit
@@ -234,7 +236,8 @@ func (k *checkKeys) checkExpressions(s *Source, scope []model.Variable) {
 
 // level applies the three keys of a level to its default.
 func level(s *Source, key string, l Level, threshold, when, limit string, numeric bool) Level {
-	l.When, l.Limit = Any(l.When, when), cmp.Or(limit, l.Limit)
+	l.When = Any(l.When, when)
+	l.Limit = cmp.Or(limit, l.Limit)
 	number, err := strconv.ParseFloat(threshold, 64)
 	finite := err == nil && !math.IsNaN(number) && !math.IsInf(number, 0)
 	switch {

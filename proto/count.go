@@ -23,7 +23,8 @@ func FromCounts(counts map[model.EventClass]uint64) *linkv1.CountResponse {
 		m.Size = append(m.Size, class.Size)
 		m.Count = append(m.Count, count)
 	}
-	m.Contexts, m.Words = tables.message.GetContexts(), tables.message.GetWords()
+	m.Contexts = tables.message.GetContexts()
+	m.Words = tables.message.GetWords()
 	return m
 }
 

@@ -67,7 +67,8 @@ func FromError(err error) *modelv1.Error {
 		Kind: uint32(e.Kind), Operation: wireText(e.Op), Name: wireText(e.Name), Node: wireText(e.Node), Detail: wireText(detail), Remedy: wireText(e.Remedy),
 	}
 	code, subject := model.CodeOf(e)
-	wire.Code, wire.Subject = wireText(string(code)), wireText(subject)
+	wire.Code = wireText(string(code))
+	wire.Subject = wireText(subject)
 	if !e.Path.IsRoot() || e.Name != "" {
 		wire.Path = e.Path.String()
 	}

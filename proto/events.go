@@ -57,7 +57,8 @@ func toSeverityCounts(m []uint64, number uint64) (c model.SeverityCounts) {
 // FromCountedRange converts a range and its severity counts to their wire form.
 func FromCountedRange(r *model.CountedRange) *linkv1.EventRange {
 	m := FromEventRange(r.EventRange)
-	m.Before, m.Through = fromSeverityCounts(r.Before), fromSeverityCounts(r.Through)
+	m.Before = fromSeverityCounts(r.Before)
+	m.Through = fromSeverityCounts(r.Through)
 	return m
 }
 

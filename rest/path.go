@@ -39,7 +39,8 @@ func canonical(r *http.Request) (*http.Request, bool) {
 	clone.URL = new(url.URL)
 	*clone.URL = *r.URL
 	base := Prefix + "/" + resource + "/"
-	clone.URL.Path, clone.URL.RawPath = base+decoded, base+url.PathEscape(decoded)
+	clone.URL.Path = base + decoded
+	clone.URL.RawPath = base + url.PathEscape(decoded)
 	return clone, true
 }
 

@@ -42,7 +42,8 @@ func MoveMember(c MoveConfig) (failover.Member, error) {
 		Addresses: c.Addresses,
 		Describe: func(before failover.Member, listen, address string) (failover.Member, string, error) {
 			to := file.Listeners
-			to.API, to.Links = cmp.Or(c.API, followHost(to.API, before.Address, address)), cmp.Or(c.Links, followHost(to.Links, before.Address, address))
+			to.API = cmp.Or(c.API, followHost(to.API, before.Address, address))
+			to.Links = cmp.Or(c.Links, followHost(to.Links, before.Address, address))
 			if listen == before.Address {
 				listen = address
 			}

@@ -34,7 +34,8 @@ func (f *File) csv(from text, options sheet.Options, open Open) *rows {
 		switch found := table.Find(name); len(found) {
 		case 0: // instantiate reports the missing column
 		case 1:
-			used[name], all.columns = found[0], append(all.columns, name)
+			used[name] = found[0]
+			all.columns = append(all.columns, name)
 		default:
 			good = false
 			f.problems.add(at(table.Header, found[1]), "name each column once", "there are two columns %s", name)

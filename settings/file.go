@@ -177,6 +177,7 @@ func (f *File) addContext(w *desiredContext) {
 		f.problems.add(w.at, "split it into several files", "the file has more than %d contexts", MaxContexts)
 	}
 	if f.byPath[w.path] == nil && len(f.desired) < MaxContexts {
-		f.desired, f.byPath[w.path] = append(f.desired, w), w
+		f.desired = append(f.desired, w)
+		f.byPath[w.path] = w
 	}
 }

@@ -64,7 +64,8 @@ func (f *File) netbox(t *template, list *rows) {
 				return true
 			}
 			if prefix, err := netip.ParsePrefix(c.text); err == nil {
-				c.text, c.ipv6 = prefix.Addr().String(), prefix.Addr().Is6()
+				c.text = prefix.Addr().String()
+				c.ipv6 = prefix.Addr().Is6()
 			}
 			i.values[v.name], address = c, c.text
 		}

@@ -255,7 +255,8 @@ func (p *planner) settings(w *desiredContext, existing *Context, kind *Kind, e *
 		if kind.setting(s.name) == nil && !p.omitsOptional(w, s) {
 			p.unknownSetting(existing, kind, s)
 		}
-		given[s.name], e.places[s.name] = s, w.instance.placeOf(s.value, s.at)
+		given[s.name] = s
+		e.places[s.name] = w.instance.placeOf(s.value, s.at)
 	}
 	for _, name := range slices.Sorted(maps.Keys(settingsOf(kind))) {
 		s := kind.setting(name)

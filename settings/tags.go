@@ -25,7 +25,8 @@ func (f *File) tags(n *yaml.Node) desiredTags {
 			f.problems.add(f.here(e.Key), "rename the tag", "%v", err)
 			continue
 		}
-		t.keys, t.values = append(t.keys, e.Name), append(t.values, f.text(e.Value, "the tag "+e.Name))
+		t.keys = append(t.keys, e.Name)
+		t.values = append(t.values, f.text(e.Value, "the tag "+e.Name))
 	}
 	return t
 }

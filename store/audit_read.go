@@ -97,7 +97,8 @@ func (s *Store) eachAuditRow(ctx context.Context, visit func(*AuditRow) bool, qu
 		if err != nil {
 			return err
 		}
-		r.Time, r.Revision.Epoch = model.Time(at), chains.epochOf(uint64(epoch))
+		r.Time = model.Time(at)
+		r.Revision.Epoch = chains.epochOf(uint64(epoch))
 		if len(request) == len(r.Request) {
 			copy(r.Request[:], request)
 		}

@@ -127,7 +127,8 @@ func (c *clockWatch) recordJump(from, to time.Time) {
 	c.Corrected = time.Time{}
 	for n := len(c.Skips); n > 0 && c.Skips[n-1].Until.After(to); n = len(c.Skips) {
 		last := &c.Skips[n-1]
-		last.Until, last.Length = to, last.Length-last.Until.Sub(to)
+		last.Length -= last.Until.Sub(to)
+		last.Until = to
 		if last.Length > -ClockStep && to.Year() >= firstYear {
 			c.Corrected = to
 		}

@@ -71,7 +71,8 @@ func fromChange(change Change) *storev1.Change {
 			m.Path = c.Path.String()
 		}
 		if c.Location != nil {
-			m.Locates, m.Location = true, wire.FromLocation(*c.Location)
+			m.Locates = true
+			m.Location = wire.FromLocation(*c.Location)
 		}
 		return &storev1.Change{Kind: &storev1.Change_Move{Move: m}}
 	case Rebind:

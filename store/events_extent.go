@@ -158,10 +158,12 @@ func (l *EventLog) putExtent(after segmentCounters) error {
 	for _, b := range w.epochs {
 		epochs = appendFixed(epochs, b.Epoch.Ordinal, b.Epoch.Random, b.First)
 	}
-	f.epochs, f.epochsSum = -1, crc32.Checksum(epochs, castagnoli)
+	f.epochs = -1
+	f.epochsSum = crc32.Checksum(epochs, castagnoli)
 	n, err := f.file.WriteAt(append(x.fixed(f.epochsSum), epochs...), 0)
 	if err == nil {
-		f.epochs, err = len(w.epochs), f.file.Truncate(int64(n))
+		f.epochs = len(w.epochs)
+		err = f.file.Truncate(int64(n))
 	}
 	return err
 }
@@ -218,7 +220,9 @@ func (l *EventLog) beginAfter(ctx context.Context, ordinal uint64, old *segmentW
 	if x.beyond(ordinal, old.now) {
 		ordinal = max(ordinal, x.ordinal)
 		if x.now.key > old.now.key {
-			old.now, old.own, old.epochs = x.now, x.own, x.epochs
+			old.now = x.now
+			old.own = x.own
+			old.epochs = x.epochs
 		}
 	}
 	w, err := l.begin(ctx, ordinal+1, old)

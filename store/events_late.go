@@ -55,7 +55,8 @@ func (s *segment) loadLate(ctx context.Context) error {
 		return s.db.QueryRowContext(ctx, "SELECT min(0, ifnull(min(late), 0)), max(0, ifnull(max(late), 0)) FROM events").Scan(&s.late.minDelay, &s.late.maxDelay)
 	}
 	if err == nil {
-		s.late.minDelay, s.late.maxDelay = int64(binary.BigEndian.Uint64(raw)), int64(binary.BigEndian.Uint64(raw[8:]))
+		s.late.minDelay = int64(binary.BigEndian.Uint64(raw))
+		s.late.maxDelay = int64(binary.BigEndian.Uint64(raw[8:]))
 	}
 	return err
 }

@@ -91,7 +91,9 @@ func (l *EventLog) LostIn(q *EventQuery, page *EventPage) (events uint64) {
 // missingSegment returns the placeholder for a file that is gone.
 func (l *EventLog) missingSegment(ordinal uint64, begin segmentCounters) *segment {
 	s := newSegment(ordinal, l.file(ordinal))
-	s.unreadable, s.missing, s.begin = true, true, begin
+	s.unreadable = true
+	s.missing = true
+	s.begin = begin
 	l.log.Error("a file of the event log is missing or incomplete: its events cannot be read", "file", s.file,
 		"remedy", "if a backup has the file, put it back while the node is stopped")
 	return s

@@ -66,7 +66,8 @@ func (r *eventReader) eachRow(ctx context.Context, batch *rowBatch, do func(*col
 			return reached, ctx.Err()
 		}
 		_, intact := batch.load(row, &c.Row)
-		c.Damaged, c.Template = !intact, borrowed(c.Row.Message)
+		c.Damaged = !intact
+		c.Template = borrowed(c.Row.Message)
 
 		admitted, more := r.request.selects(&c.Row), true
 		if admitted && intact {
@@ -135,8 +136,10 @@ func (r *eventReader) identify(e *model.KeptEvent, row *columnar.Row) (err error
 			return err
 		}
 	}
-	e.Origin, e.Position = r.run.origin, model.Position{Epoch: r.run.epoch, Number: uint64(row.Number)}
-	e.Severity, e.Committed = model.Severity(row.Severity), model.Time(row.Committed()*1000)
+	e.Origin = r.run.origin
+	e.Position = model.Position{Epoch: r.run.epoch, Number: uint64(row.Number)}
+	e.Severity = model.Severity(row.Severity)
+	e.Committed = model.Time(row.Committed() * 1000)
 	return r.resolve(&e.Event, row.Context, row.Source, row.Name)
 }
 

@@ -227,7 +227,9 @@ func (l *EventLog) drop(oldest *segment) error {
 		return err
 	}
 	l.mu.Lock()
-	l.segments, l.keptAfter, l.active.keptAfter = l.segments[1:], after, &after
+	l.segments = l.segments[1:]
+	l.keptAfter = after
+	l.active.keptAfter = &after
 	l.mu.Unlock()
 	l.covering.Lock()
 	l.written++ // invalidates offers made meanwhile, which included the dropped events

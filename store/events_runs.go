@@ -130,7 +130,8 @@ func (l *runList) seal() {
 			return
 		}
 	}
-	l.packed, l.blocks = slices.Clone(l.packed), slices.Clone(l.blocks)
+	l.packed = slices.Clone(l.packed)
+	l.blocks = slices.Clone(l.blocks)
 }
 
 // bounds returns the first and last key, or zeros if there is no run.

@@ -163,7 +163,8 @@ func (w *scanWorker) add(c *columnar.Cursor) error {
 		e := &model.KeptEvent{}
 		err := w.reader.build(e, row)
 		if err == nil {
-			w.groups, w.bytes = append(w.groups, group{e, 1}), w.bytes+e.Size()
+			w.groups = append(w.groups, group{e, 1})
+			w.bytes += e.Size()
 		}
 		return err
 	}
@@ -186,7 +187,8 @@ func (w *scanWorker) add(c *columnar.Cursor) error {
 		return err
 	}
 	e.Committed = model.Time(key.hour * w.period * 1000)
-	w.indexes[key], w.groups = len(w.groups), append(w.groups, group{e, 1})
+	w.indexes[key] = len(w.groups)
+	w.groups = append(w.groups, group{e, 1})
 	return nil
 }
 

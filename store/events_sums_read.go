@@ -86,7 +86,8 @@ func (t *sumTotal) add(part *sums) error {
 
 	for i := range part.groups {
 		key, of := part.groups[i].sumKey, &part.sources[part.groups[i].origin]
-		key.origin, key.hour = ids[key.origin], part.periodOf(key.hour, t.scan.Period.Microseconds())
+		key.origin = ids[key.origin]
+		key.hour = part.periodOf(key.hour, t.scan.Period.Microseconds())
 		if key.origin == 0 || model.Severity(key.severity) < t.scan.Least {
 			continue
 		}
@@ -101,7 +102,8 @@ func (t *sumTotal) add(part *sums) error {
 		if err := t.names.resolve(&e.Event, key.context, key.source, key.name); err != nil {
 			return err
 		}
-		t.indexes[key], t.groups = len(t.groups), append(t.groups, group{e, part.groups[i].count})
+		t.indexes[key] = len(t.groups)
+		t.groups = append(t.groups, group{e, part.groups[i].count})
 	}
 	if len(t.groups) >= groupsAtOnce {
 		t.report()

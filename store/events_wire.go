@@ -49,14 +49,16 @@ func (w *recordingWriter) word(text string) int64 {
 	id, known := w.words[text]
 	if !known {
 		id = int64(len(w.words))
-		w.words[text], w.table = id, appendBytes(w.table, []byte(text))
+		w.words[text] = id
+		w.table = appendBytes(w.table, []byte(text))
 	}
 	return id
 }
 
 func (w *recordingWriter) event(e *model.Event) (err error) {
 	if w.contextWord < 0 || w.context != e.Context {
-		w.context, w.contextWord = e.Context, w.word(string(encodeID(e.Context)))
+		w.context = e.Context
+		w.contextWord = w.word(string(encodeID(e.Context)))
 	}
 	w.numbers(uint64(e.Time), uint64(e.Severity), uint64(w.contextWord), uint64(w.word(e.Source)), uint64(w.word(e.Name)), uint64(len(e.Message)))
 	w.scratch, err = appendDetails(w.scratch[:0], e, func(name string) (int64, error) { return w.word(name), nil })
@@ -110,7 +112,8 @@ func UnmarshalRecording(encoded []byte) (*Recording, error) {
 		d.piece(&r.Pieces[i])
 	}
 	if len(d.rest) > 0 {
-		r.MarkOf, r.Mark = d.id(d.bytes()), append([]byte{}, d.bytes()...)
+		r.MarkOf = d.id(d.bytes())
+		r.Mark = append([]byte{}, d.bytes()...)
 	}
 	if d.err != nil {
 		return nil, d.err
@@ -153,7 +156,8 @@ func (d *recordingReader) id(raw []byte) (id model.ContextID) {
 }
 
 func (d *recordingReader) event(e *model.Event) {
-	e.Time, e.Severity = model.Time(d.uvarint()), model.Severity(d.uvarint())
+	e.Time = model.Time(d.uvarint())
+	e.Severity = model.Severity(d.uvarint())
 	e.Context = d.id([]byte(d.word(int64(d.uvarint()))))
 	e.Source = d.word(int64(d.uvarint()))
 	e.Name = d.word(int64(d.uvarint()))
@@ -180,7 +184,8 @@ func (d *recordingReader) piece(p *Piece) {
 	p.Events = make([]model.KeptEvent, d.count())
 	for i := range p.Events {
 		e := &p.Events[i]
-		e.Position, e.Committed = model.Position{Epoch: p.Epoch, Number: d.uvarint()}, model.Time(d.uvarint())
+		e.Position = model.Position{Epoch: p.Epoch, Number: d.uvarint()}
+		e.Committed = model.Time(d.uvarint())
 		d.event(&e.Event)
 	}
 }

@@ -252,7 +252,8 @@ func (m *Mirror) load(s *session) error {
 		if err := rows.Scan(&chain, &m.state.Position, &view, &ordinal, &random, &m.state.Heard, &m.change, &m.horizon, &m.closed); err != nil {
 			return err
 		}
-		m.state.View, m.state.Epoch = uint64(view), model.Epoch{Ordinal: uint64(ordinal), Random: uint64(random)}
+		m.state.View = uint64(view)
+		m.state.Epoch = model.Epoch{Ordinal: uint64(ordinal), Random: uint64(random)}
 		var encoded modelv1.Chain
 		if err := proto.Unmarshal(chain, &encoded); err != nil {
 			return err

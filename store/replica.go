@@ -45,7 +45,8 @@ func (s *session) loadApplied(at *Stamp) error {
 		}
 		*at = Stamp{Index: binary.BigEndian.Uint64(index)}
 		if len(entry) == 20 && bytes.HasPrefix(entry, index) { // otherwise an older version has applied later entries
-			at.Term, at.Sum = binary.BigEndian.Uint64(entry[8:]), binary.BigEndian.Uint32(entry[16:])
+			at.Term = binary.BigEndian.Uint64(entry[8:])
+			at.Sum = binary.BigEndian.Uint32(entry[16:])
 		}
 		return nil
 	}, "SELECT value, (SELECT value FROM meta WHERE key = 'applied_entry') FROM meta WHERE key = 'applied'")

@@ -125,7 +125,8 @@ func (c *configurer) join(ctx context.Context, l *Link, inviter, joiner End) err
 		consumer, provider = redeem, invite
 	}
 	consumer["mount"] = l.Mount.String()
-	provider["right"], provider["paths"] = l.Export.Right.String(), pathPatterns(&l.Export)
+	provider["right"] = l.Export.Right.String()
+	provider["paths"] = pathPatterns(&l.Export)
 	if l.Export.hasFilters() {
 		provider["paths"] = "/" // export nothing more until the filters are set
 	}
@@ -231,7 +232,8 @@ func (c *configurer) disableRelated(ctx context.Context, l *Link, arguments map[
 
 func (c *configurer) applyExport(ctx context.Context, l *Link, part *Part) error {
 	provider, _ := c.topology.Ends(l)
-	target, path := c.nodes[provider.Node], child(exportsPath, part.Context(provider))
+	target := c.nodes[provider.Node]
+	path := child(exportsPath, part.Context(provider))
 	info, there, err := target.client.lookup(ctx, path)
 	if err != nil {
 		return err
@@ -260,7 +262,8 @@ func (c *configurer) applyExport(ctx context.Context, l *Link, part *Part) error
 
 func (c *configurer) applyMount(ctx context.Context, l *Link, part *Part) error {
 	provider, consumer := c.topology.Ends(l)
-	target, path := c.nodes[consumer.Node], child(mountsPath, part.Context(consumer))
+	target := c.nodes[consumer.Node]
+	path := child(mountsPath, part.Context(consumer))
 	settings := map[string]model.Value{
 		"link": model.String(consumer.Link), "path": model.String(part.Mount.String()),
 		"interval": model.String(part.Pace.Interval), "deadband": model.Float64(part.Pace.Deadband),

@@ -224,8 +224,11 @@ func (t *Tree) Restore(slot Slot, sample model.Sample, receivedAt model.Time) {
 	if p.version[s] != 0 || sample.Value.IsNone() || sample.Value.Type() != p.kind[s] {
 		return
 	}
-	p.bits[s], p.quality[s] = sample.Value.Bits(), sample.Quality.Code()
-	p.source[s], p.owner[s], p.received[s] = sample.Source, sample.Owner, receivedAt
+	p.bits[s] = sample.Value.Bits()
+	p.quality[s] = sample.Quality.Code()
+	p.source[s] = sample.Source
+	p.owner[s] = sample.Owner
+	p.received[s] = receivedAt
 	if !p.kind[s].IsScalar() {
 		if p.boxed == nil {
 			p.boxed = new([pageSlots]model.Value)

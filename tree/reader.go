@@ -315,7 +315,8 @@ func (t *Tree) appendRun(run *Run, slots SlotRun, before uint64) {
 
 // ReadFrom moves the reader to a position from this process, so that it gets everything since.
 func (r *Reader) ReadFrom(position uint64) {
-	r.position, r.walk = min(max(position, firstPosition), r.tree.ring.head.Load()), walk{}
+	r.position = min(max(position, firstPosition), r.tree.ring.head.Load())
+	r.walk = walk{}
 	r.oldestNeeded.Store(r.position)
 }
 

@@ -61,7 +61,8 @@ func (t *Tree) summarize(c *Context, state int, s *Summary) {
 	if state >= 0 {
 		slot := c.Slots.First + Slot(state)
 		if sample, _ := t.slots.sample(slot); sample.Value.Type() == model.TypeString {
-			s.State, newest = sample.Value.Text(), t.slots.version(slot)
+			s.State = sample.Value.Text()
+			newest = t.slots.version(slot)
 			s.Outdated = sample.Quality.Reason == model.ReasonStale
 		}
 	}

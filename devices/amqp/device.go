@@ -130,7 +130,8 @@ func (d *device) consume(ctx context.Context, publish devices.Publisher, channel
 
 // gather returns a batch of first and the deliveries that follow within 2 ms.
 func gather(first amqp091.Delivery, more <-chan amqp091.Delivery) []amqp091.Delivery {
-	batch, linger := []amqp091.Delivery{first}, time.After(2*time.Millisecond)
+	batch := []amqp091.Delivery{first}
+	linger := time.After(2 * time.Millisecond)
 	for len(batch) < maxBatch {
 		select {
 		case next, open := <-more:

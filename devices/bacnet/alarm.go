@@ -142,7 +142,8 @@ func (d *device) listAlarms() []devices.Alarm {
 	for _, id := range slices.Sorted(maps.Keys(d.alarms.byObject)) {
 		a := d.alarms.byObject[id]
 		for kind, name := range alarmNames {
-			t, active := &a.transitions[kind], transitionTo(a.state) == kind
+			t := &a.transitions[kind]
+			active := transitionTo(a.state) == kind
 
 			// Until the list is complete, leaving an alarm out does not end it.
 			if active || a.awaiting(kind) != devices.AwaitingNone || !d.alarms.complete {

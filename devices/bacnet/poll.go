@@ -194,7 +194,8 @@ func fetch(ctx context.Context, reader *client.Reader, reads []objectRead) error
 		return err
 	}
 	for i, r := range reads {
-		reads[i].results, results = results[:len(r.list)], results[len(r.list):]
+		reads[i].results = results[:len(r.list)]
+		results = results[len(r.list):]
 	}
 	return nil
 }

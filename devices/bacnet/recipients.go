@@ -23,7 +23,8 @@ func (d *device) register(ctx context.Context, out publisher, s *session) {
 	var classes []wire.Object
 	due := false
 	d.locked(func() {
-		old, classes = d.state.Recipient, d.listing.ofType(wire.NotificationClass)
+		old = d.state.Recipient
+		classes = d.listing.ofType(wire.NotificationClass)
 		if due = time.Since(d.alarms.registered) > registerEvery; due {
 			d.alarms.registered = time.Now()
 		}

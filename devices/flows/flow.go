@@ -96,9 +96,12 @@ func (s *sum) merge(o *sum) {
 	}
 	s.records += o.records
 	s.flows = saturatingAdd(s.flows, o.flows)
-	s.bytes, s.packets = saturatingAdd(s.bytes, o.bytes), saturatingAdd(s.packets, o.packets)
-	s.sampledBytes, s.sampledPackets = saturatingAdd(s.sampledBytes, o.sampledBytes), saturatingAdd(s.sampledPackets, o.sampledPackets)
-	s.reverseBytes, s.reversePackets = saturatingAdd(s.reverseBytes, o.reverseBytes), saturatingAdd(s.reversePackets, o.reversePackets)
+	s.bytes = saturatingAdd(s.bytes, o.bytes)
+	s.packets = saturatingAdd(s.packets, o.packets)
+	s.sampledBytes = saturatingAdd(s.sampledBytes, o.sampledBytes)
+	s.sampledPackets = saturatingAdd(s.sampledPackets, o.sampledPackets)
+	s.reverseBytes = saturatingAdd(s.reverseBytes, o.reverseBytes)
+	s.reversePackets = saturatingAdd(s.reversePackets, o.reversePackets)
 	s.rate = max(s.rate, o.rate)
 }
 

@@ -135,7 +135,8 @@ func (f *flow) setIPv6(b []byte) {
 func (f *flow) setIP(source, destination []byte, protocol uint8) {
 	switch len(source) {
 	case 4:
-		f.source, f.destination = mapped([4]byte(source)), mapped([4]byte(destination))
+		f.source = mapped([4]byte(source))
+		f.destination = mapped([4]byte(destination))
 	case 16:
 		f.source, f.destination = [16]byte(source), [16]byte(destination)
 	}

@@ -132,7 +132,8 @@ type batch []devices.Update
 func (b *batch) add(variable int, v model.Value, err error) {
 	u := devices.Update{Variable: variable, Value: v, Source: model.TimeOf(time.Now())}
 	if err != nil {
-		u.Value, u.Quality = model.Value{}, model.Quality{Level: model.Bad, Reason: model.ReasonFailed}
+		u.Value = model.Value{}
+		u.Quality = model.Quality{Level: model.Bad, Reason: model.ReasonFailed}
 	}
 	*b = append(*b, u)
 }

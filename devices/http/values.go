@@ -95,7 +95,8 @@ func (d *device) useProfile(in mapping.Profiles, name string) error {
 		return devices.BadSetting("method", "the response to HEAD has no body to take values from")
 	}
 	plan, _ := p.Driver.(*mapping.Plan)
-	d.shape, d.values = devices.ShapeOfProfile(p, schema), plan.NewSnapshot(schema)
+	d.shape = devices.ShapeOfProfile(p, schema)
+	d.values = plan.NewSnapshot(schema)
 	if len(p.Checks) > 0 {
 		d.FixedChecks = slices.Concat(d.FixedChecks, p.Checks, mapping.UnreadableChecks)
 	}

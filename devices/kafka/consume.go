@@ -184,7 +184,8 @@ func (m *member) flush(ctx context.Context) error {
 		return ctx.Err()
 	}
 	next := m.mark
-	next.Positions, next.Offsets = m.pending, movedTo(next.Offsets, m.pending)
+	next.Positions = m.pending
+	next.Offsets = movedTo(next.Offsets, m.pending)
 	next.Batches++
 	next.Advance()
 	if err := m.batch.Store(ctx, next); err != nil {

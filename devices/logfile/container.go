@@ -130,7 +130,8 @@ func (f *framing) separate(unit []byte) (units [][]byte) {
 		continued := open
 		stream := open.track(line)
 		if last[stream] < 0 || !continued[stream] && f.starts(line) {
-			last[stream], units = len(units), append(units, nil)
+			last[stream] = len(units)
+			units = append(units, nil)
 		}
 		units[last[stream]] = append(units[last[stream]], line...)
 	}

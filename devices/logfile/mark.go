@@ -113,7 +113,8 @@ func decodeMark(data []byte) (*mark, error) {
 		for range r.count() {
 			f := markedFile{id: identity{r.uint(), r.uint()}}
 			f.offset = r.int()
-			f.head, f.tail = binary.BigEndian.Uint32(r.take(4)), binary.BigEndian.Uint32(r.take(4))
+			f.head = binary.BigEndian.Uint32(r.take(4))
+			f.tail = binary.BigEndian.Uint32(r.take(4))
 			f.part, f.modTime = r.int(), r.int()
 			r.bad = r.bad || f.offset < 0 || f.part < 0
 			t.files = append(t.files, f)

@@ -129,7 +129,8 @@ func newFollower(ctx context.Context, o *options, c *counts, events devices.Even
 	if err != nil {
 		return nil, err
 	}
-	f.scanned, f.first = m.scanned, m.path != filepath.Join(o.folder, o.name)
+	f.scanned = m.scanned
+	f.first = m.path != filepath.Join(o.folder, o.name)
 	if filepath.Dir(m.path) != o.folder {
 		return f, nil
 	}

@@ -25,7 +25,8 @@ func (c *lineParser) syslog(line string, e *model.Event, out *fields) bool {
 	if at < 1 {
 		return false
 	}
-	e.Source, e.Message = rest[:at], strings.TrimLeft(rest[at:], " ")
+	e.Source = rest[:at]
+	e.Message = strings.TrimLeft(rest[at:], " ")
 	name, process, message, ok := cutTag(e.Message)
 	if !ok {
 		e.Message = c.unescaped(e.Message)

@@ -138,7 +138,9 @@ func (f *follower) handleReplaced(t *trail, old *file) bool {
 	}
 	seen := old.offset
 	if rest != nil {
-		rest.part, rest.first, rest.listed = old.part, old.first, old.listed
+		rest.part = old.part
+		rest.first = old.first
+		rest.listed = old.listed
 		seen = max(seen, rest.size)
 	} else {
 		f.counts.truncated.Add(1)

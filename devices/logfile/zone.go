@@ -141,7 +141,8 @@ func (c *lineParser) parseLayout(layout, text string) (model.Time, bool) {
 	}
 	if c.lastLayout != layout {
 		one := time.Date(2001, 2, 3, 0, 0, 0, 0, time.UTC)
-		c.lastLayout, c.layoutHasDay = layout, one.Format(layout) != one.AddDate(0, 0, 7).Format(layout)
+		c.lastLayout = layout
+		c.layoutHasDay = one.Format(layout) != one.AddDate(0, 0, 7).Format(layout)
 	}
 	if !c.layoutHasDay {
 		return 0, false

@@ -143,7 +143,9 @@ func (l *connection) open(ctx context.Context, e endpoint) (fresh bool, err erro
 	} else if opened, err = egress.Dial(ctx, "tcp", e.address); err != nil {
 		return true, devices.NetworkError("connecting to "+e.address, err)
 	}
-	l.port, l.openedFor, l.openedAt = opened, e, time.Now()
+	l.port = opened
+	l.openedFor = e
+	l.openedAt = time.Now()
 	return true, nil
 }
 

@@ -132,7 +132,8 @@ func (d *device) collect(s *span, data []byte, now model.Time, found [][]devices
 			value, quality, err := p.value(s, data)
 			u.Value, u.Quality = value, quality
 			if err != nil {
-				u.Value, u.Quality = model.Value{}, model.Quality{Level: model.Bad, Reason: model.ReasonRange}
+				u.Value = model.Value{}
+				u.Quality = model.Quality{Level: model.Bad, Reason: model.ReasonRange}
 			}
 		}
 		found[d.rowAt(p)] = append(found[d.rowAt(p)], u)
@@ -201,7 +202,8 @@ func (d *device) publishTable(publish devices.Publisher, t int, rows [][]devices
 	}
 	fresh := d.rows[t] == nil
 	if fresh {
-		d.rows[t], d.names[t] = make([]devices.Publisher, table.count), make([]string, table.count)
+		d.rows[t] = make([]devices.Publisher, table.count)
+		d.names[t] = make([]string, table.count)
 	}
 	folder, err := publish.Child(table.name, table.title, devices.FolderSchema)
 	if err != nil {

@@ -69,7 +69,8 @@ func newRule(entry string, from Profiles) (*rule, error) {
 		if checkFilter(prefix) != nil || strings.Contains(prefix, "#") {
 			return nil, model.Errorf(model.KindInvalid, "%.80q is not a topic prefix; write one like plant/+=press", prefix)
 		}
-		r.prefix, r.name = strings.Split(prefix, "/"), strings.TrimSpace(name)
+		r.prefix = strings.Split(prefix, "/")
+		r.name = strings.TrimSpace(name)
 	}
 	p, err := from.Profile(Kind, r.name)
 	if err != nil {
@@ -169,7 +170,8 @@ func (r *rule) place(topic string, levels []string) (Place, bool) {
 	}
 	p := Place{Need: model.RightOperate, rule: r, names: []string{profilesFolder, r.name}}
 	if n > 0 {
-		p.names, p.prefix = append([]string{topicsFolder}, levels[:n]...), strings.Join(levels[:n], "/")+"/"
+		p.names = append([]string{topicsFolder}, levels[:n]...)
+		p.prefix = strings.Join(levels[:n], "/") + "/"
 	}
 	p.Segments = segmentsOf(p.names[0], p.names[1:])
 	own := strings.TrimPrefix(topic, p.prefix)

@@ -167,7 +167,8 @@ func (b *branch) label() string { return cmp.Or(b.name, "(empty)") }
 // load lists the children from earlier runs.
 func (b *branch) load() {
 	if b.below == nil {
-		b.below, b.stored = map[string]*branch{}, storedSchemas(b.to)
+		b.below = map[string]*branch{}
+		b.stored = storedSchemas(b.to)
 	}
 }
 

@@ -206,7 +206,9 @@ func (s *sparkplug) dispatch(verb, device string, p *payload, m *message) outcom
 // handleNodeBirth handles NBIRTH. The node's devices are stale until their own births follow. A
 // retained birth may be months old, so it triggers a rebirth request.
 func (s *sparkplug) handleNodeBirth(p *payload, m message) outcome {
-	s.seq, s.bdSeq, s.unmatchedDeathAt = p.seq, p.bdSeq(), time.Time{}
+	s.seq = p.seq
+	s.bdSeq = p.bdSeq()
+	s.unmatchedDeathAt = time.Time{}
 	s.synced, s.rebirth.wanted = !m.retained, m.retained
 	s.bornAt = m.at.Std()
 	s.sharesOutage = false

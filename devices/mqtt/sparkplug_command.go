@@ -128,9 +128,11 @@ func (b *birthMetric) encode(value model.Value) (metric, error) {
 			m.kind, m.bits = kindLong, uint64(value.Int64())
 		}
 	case model.TypeFloat64:
-		m.kind, m.bits = kindDouble, math.Float64bits(value.Float64())
+		m.kind = kindDouble
+		m.bits = math.Float64bits(value.Float64())
 		if b.kind == kindFloat || b.datatype == typeFloat && b.kind != kindDouble {
-			m.kind, m.bits = kindFloat, uint64(math.Float32bits(float32(value.Float64())))
+			m.kind = kindFloat
+			m.bits = uint64(math.Float32bits(float32(value.Float64())))
 		}
 		if sent := m.number(); math.IsInf(sent, 0) || math.IsNaN(sent) {
 			return m, model.Errorf(model.KindInvalid, "%v does not fit the metric's type", value)
@@ -138,7 +140,8 @@ func (b *birthMetric) encode(value model.Value) (metric, error) {
 	case model.TypeString:
 		m.kind, m.text = kindString, value.Text()
 	case model.TypeTime:
-		m.kind, m.bits = kindLong, uint64(max(0, int64(value.Time()))/1_000_000)
+		m.kind = kindLong
+		m.bits = uint64(max(0, int64(value.Time())) / 1_000_000)
 	case model.TypeBytes:
 		m.kind, m.text = kindBytes, string(value.Bytes())
 	default:

@@ -273,7 +273,8 @@ func (r *report) update(b *birthMetric, m *metric, s stamp) {
 	}
 	*last = next
 	if !r.seen[b] {
-		r.seen[b], r.changed = true, append(r.changed, b)
+		r.seen[b] = true
+		r.changed = append(r.changed, b)
 	}
 }
 

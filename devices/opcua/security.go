@@ -42,7 +42,8 @@ func (s *server) configure(given devices.Settings, driver Driver) (err error) {
 	if s.mode, known = modes[given["security"].Text()]; !known {
 		return devices.BadSetting("security", "use encrypt, sign or none")
 	}
-	s.user, s.password = given["user"].Text(), given["password"].Text()
+	s.user = given["user"].Text()
+	s.password = given["password"].Text()
 	s.fingerprint = strings.ToLower(strings.NewReplacer(":", "", " ", "").Replace(given["server_fingerprint"].Text()))
 	if raw, err := hex.DecodeString(s.fingerprint); err != nil || len(raw) != 0 && len(raw) != sha256.Size {
 		return devices.BadSetting("server_fingerprint", "a SHA-256 fingerprint has 64 hexadecimal digits; a SHA-1 thumbprint is not accepted")

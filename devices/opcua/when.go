@@ -83,7 +83,9 @@ func (m *monitor) publishChanges(changes []*ua.MonitoredItemNotification, sent, 
 		}
 		m.changed = m.changed || why != it.fault
 		it.fault = why
-		it.last, latest[it], readings[it.to] = r.Update, len(list), append(list, r)
+		it.last = r.Update
+		latest[it] = len(list)
+		readings[it.to] = append(list, r)
 	}
 	for to, list := range readings {
 		live := make([]devices.Update, 0, len(list))

@@ -56,7 +56,8 @@ func (p *point) computed(number float64, earlier []devices.Update, now model.Tim
 		if earlier[at].Value.IsNone() {
 			return math.NaN(), earlier[at].Quality
 		}
-		in.Vars[p.formula.Vars[i]], quality = earlier[at].Value, quality.Worse(earlier[at].Quality)
+		in.Vars[p.formula.Vars[i]] = earlier[at].Value
+		quality = quality.Worse(earlier[at].Quality)
 	}
 	switch result, err := p.formula.Number(in); {
 	case err != nil:

@@ -82,7 +82,8 @@ func Check(p *profiles.Profile) {
 			made.columns = append(made.columns, checkPoint(&t.Columns[j]))
 		}
 		checkFormulas(made.columns)
-		made.where, made.unless = checkPatterns(&t.Source, "where", k.Where), checkPatterns(&t.Source, "unless", k.Unless)
+		made.where = checkPatterns(&t.Source, "where", k.Where)
+		made.unless = checkPatterns(&t.Source, "unless", k.Unless)
 		made.shownIf = checkShownIf(t, k.ShownIf)
 		l.tables = append(l.tables, made)
 		l.utf8 = l.utf8 || slices.ContainsFunc(k.By, needsUTF8) || slices.ContainsFunc(made.columns, (*point).needsUTF8)
@@ -226,7 +227,8 @@ func (r *round) reading(p *point, found []match, variable int, name string, earl
 	var err error
 	switch text, labelled := found[0].label(p.keys.Label); {
 	case labelled && (text != "" || !p.keys.Optional):
-		u.Value, u.Quality = model.String(text), model.QualityGood
+		u.Value = model.String(text)
+		u.Quality = model.QualityGood
 	case p.keys.Label != "" && p.keys.Optional:
 		u.Quality = devices.QualityAbsent
 	case p.keys.Label != "":
@@ -236,7 +238,8 @@ func (r *round) reading(p *point, found []match, variable int, name string, earl
 		u.Quality = model.QualityNotRead
 	default:
 		if u.Value, u.Quality, err = p.Convert(number); err != nil {
-			u.Value, u.Quality = model.Value{}, model.Quality{Level: model.Bad, Reason: model.ReasonRange}
+			u.Value = model.Value{}
+			u.Quality = model.Quality{Level: model.Bad, Reason: model.ReasonRange}
 		}
 		u.Quality = u.Quality.Worse(operands)
 	}

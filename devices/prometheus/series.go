@@ -178,7 +178,8 @@ func (f *family) seriesOf(smp *sample, step string) *series {
 	if s == nil {
 		name := nameOf(without(cmp.Or(smp.untouched, smp).labels, step))
 		s = &series{name: name, labels: l, from: positions{at: smp.from, value: absent, sum: absent}}
-		f.byLabels[key], f.series = s, append(f.series, s)
+		f.byLabels[key] = s
+		f.series = append(f.series, s)
 	}
 	return s
 }

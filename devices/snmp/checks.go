@@ -175,7 +175,8 @@ func (d *device) selectChecks(p *plan) (valued bool) {
 		s.recordFault(fault, faulty[c.Name])
 		outcomes[i] = !c.Fallback || !covered[c.Name] || s.holdPolls > 0
 		if outcomes[i] && !c.separate {
-			covered[c.Name], faulty[c.Name] = covered[c.Name] || s.hasValue, faulty[c.Name] || fault
+			covered[c.Name] = covered[c.Name] || s.hasValue
+			faulty[c.Name] = faulty[c.Name] || fault
 		}
 		valued = valued || s.hasValue && !slices.Contains(notHardware, c.Name)
 	}

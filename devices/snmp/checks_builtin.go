@@ -53,7 +53,8 @@ func deviceChecks() []profiles.DeviceCheck {
 	battery := profiles.Standard("battery", "", "battery_health")
 	battery.Unless = "has(vars.on_battery) && vars.on_battery == true"
 	battery.Message = "{device}: the battery is low, worn or faulty ({value})"
-	battery.Warning.When, battery.Critical.When = `value != "ok"`, `value == "failed"`
+	battery.Warning.When = `value != "ok"`
+	battery.Critical.When = `value == "failed"`
 
 	// Many printers always report all their memory as used.
 	memory := profiles.Standard("memory", "", "memory_used_percent")

@@ -15,7 +15,8 @@ import (
 // checkComputed parses the keys no_value, preprocess, compute and suffix. all has the point and its
 // siblings.
 func checkComputed(p *profiles.Point, o *object, keys *pointKeys, all []profiles.Point) {
-	o.steps, o.compute = profiles.ReadSteps(p, keys.Preprocess), profiles.ReadCompute(p, keys.Compute, all)
+	o.steps = profiles.ReadSteps(p, keys.Preprocess)
+	o.compute = profiles.ReadCompute(p, keys.Compute, all)
 	for _, text := range keys.NoValue {
 		n, err := strconv.ParseInt(text, 10, 64)
 		if err != nil {

@@ -54,7 +54,8 @@ func (p *point) convert(r reading) (model.Value, model.Quality) {
 	case model.TypeDuration:
 		v, q, ok = p.duration(r)
 	case model.TypeBool:
-		v, ok = model.Bool(int64(r.number) == p.on), r.numeric()
+		v = model.Bool(int64(r.number) == p.on)
+		ok = r.numeric()
 	case model.TypeTime:
 		v, ok = instant(r)
 	case model.TypeBytes:

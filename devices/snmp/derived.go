@@ -25,7 +25,8 @@ var limitNames = []string{"low_critical", "low_warning", "high_warning", "high_c
 func (k *derivedKeys) compares() bool { return len(k.listedIn)+len(k.sameAs) > 0 }
 
 func checkDerived(p *profiles.Point, o *object, keys *pointKeys, t *profiles.Table) {
-	o.listedIn, o.limit = keys.ListedIn, 1+slices.Index(limitNames, keys.Limit)
+	o.listedIn = keys.ListedIn
+	o.limit = 1 + slices.Index(limitNames, keys.Limit)
 	if o.sizeIn = keys.SizeIn; len(o.sizeIn) > 0 && keys.Times == "" {
 		p.Source.Fault("size_in", "add times", "only a count of allocation units is compared with a size")
 	}
@@ -66,7 +67,8 @@ func (t *tableState) fillComparisons(d *device, w *row, batch []devices.Update) 
 	for i := range t.points {
 		if p := &t.points[i]; p.compares() {
 			repeated := len(p.sameAs) > 0 && t.repeats(i, batch)
-			batch[i].Value, batch[i].Quality = model.Bool(repeated || d.listsRow(p.listedIn, w.label)), model.QualityGood
+			batch[i].Value = model.Bool(repeated || d.listsRow(p.listedIn, w.label))
+			batch[i].Quality = model.QualityGood
 		}
 	}
 }

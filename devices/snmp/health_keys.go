@@ -117,7 +117,8 @@ func checkSource(p *profiles.Profile, variable int, s *profiles.Source) *source 
 		}
 	}
 	made.guard = sc.guard(s, keys.Where, keys.Unless)
-	made.reclaimable, made.fahrenheit = sc.condition(s, "reclaimable", keys.Reclaimable), sc.condition(s, "fahrenheit_if", keys.FahrenheitIf)
+	made.reclaimable = sc.condition(s, "reclaimable", keys.Reclaimable)
+	made.fahrenheit = sc.condition(s, "fahrenheit_if", keys.FahrenheitIf)
 	made.checkOperands(s)
 	made.checkLevels(s, &keys, want)
 	made.deriveCheck(p, s, &keys)

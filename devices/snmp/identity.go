@@ -190,7 +190,8 @@ func (m *matching) pair(key func(*part) string, fits func(before, now *part) boo
 	for _, g := range groups {
 		oneToOne := len(g.before) == 1 && len(g.now) == 1
 		if oneToOne && (fits == nil || fits(&m.before[g.before[0]], &m.now[g.now[0]])) {
-			m.was[g.now[0]], m.used[&m.before[g.before[0]]] = &m.before[g.before[0]], true
+			m.was[g.now[0]] = &m.before[g.before[0]]
+			m.used[&m.before[g.before[0]]] = true
 		}
 	}
 }

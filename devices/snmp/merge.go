@@ -61,7 +61,8 @@ func (pl *plan) merge() {
 }
 
 func (pl *plan) addPoint(declared *profiles.Point, variable int) {
-	objects, onNameplate := &pl.objects, nameplateField(declared) >= 0
+	objects := &pl.objects
+	onNameplate := nameplateField(declared) >= 0
 	if onNameplate {
 		objects = &pl.plateObjects
 	}

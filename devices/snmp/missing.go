@@ -78,7 +78,8 @@ func (d *device) alertOnLoss(c *profiles.DeviceCheck) {
 		return !t.isInterfaces && t.declared.Name == c.Table && slices.Contains(t.missing.states, t.schema.VariableIndex(c.Variable))
 	}): // the check is not on a state variable
 	case c.Name == redundancy || slices.Contains(removable, c.Name) && c.Learn != "":
-		c.Learn, c.Critical.When = profiles.All("!"+isMissing, c.Learn), profiles.Any(isMissing, c.Critical.When)
+		c.Learn = profiles.All("!"+isMissing, c.Learn)
+		c.Critical.When = profiles.Any(isMissing, c.Critical.When)
 		if c.Where != "" {
 			c.Where = profiles.Any(isMissing, c.Where)
 		}
@@ -91,7 +92,8 @@ func (d *device) alertOnLoss(c *profiles.DeviceCheck) {
 	case !slices.Contains(removable, c.Name):
 		c.Unless = profiles.Any(isMissing, c.Unless)
 	default:
-		c.Learn, c.Critical.When = profiles.All("!"+isAbsent, c.Where), profiles.Any(isAbsent, c.Critical.When)
+		c.Learn = profiles.All("!"+isAbsent, c.Where)
+		c.Critical.When = profiles.Any(isAbsent, c.Critical.When)
 		if c.Where != "" {
 			c.Where = profiles.Any(isAbsent, c.Where)
 		}
@@ -161,9 +163,11 @@ func (t *tableState) missingBatch(p part, now time.Time) []devices.Update {
 		case !slices.Contains(t.missing.states, i):
 			batch[i].Quality = qualityUnsupported
 		case t.isInterfaces:
-			batch[i].Value, batch[i].Quality = model.String("notPresent"), model.QualityGood
+			batch[i].Value = model.String("notPresent")
+			batch[i].Quality = model.QualityGood
 		default:
-			batch[i].Value, batch[i].Quality = model.String(stateMissing), model.QualityGood
+			batch[i].Value = model.String(stateMissing)
+			batch[i].Quality = model.QualityGood
 		}
 	}
 	return batch

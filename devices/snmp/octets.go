@@ -120,7 +120,8 @@ func showIP(raw string) (string, bool) {
 	if len(raw) == 8 || len(raw) == 20 {
 		cut := len(raw) - 4
 		z := uint32(raw[cut])<<24 | uint32(raw[cut+1])<<16 | uint32(raw[cut+2])<<8 | uint32(raw[cut+3])
-		raw, zone = raw[:cut], "%"+strconv.FormatUint(uint64(z), 10)
+		raw = raw[:cut]
+		zone = "%" + strconv.FormatUint(uint64(z), 10)
 	}
 	addr, ok := netip.AddrFromSlice([]byte(raw))
 	if !ok {

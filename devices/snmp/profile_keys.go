@@ -239,7 +239,8 @@ func checkPoint(all []profiles.Point, position int, t *profiles.Table, parsed *t
 // checkScaling parses the keys that make a sensor's value depend on other columns: decimals,
 // si_scale, where and unless.
 func checkScaling(p *profiles.Point, o *object, keys *pointKeys, t *profiles.Table) {
-	o.decimals, o.siScale = columnOf(&p.Source, "decimals", keys.Decimals, t), columnOf(&p.Source, "si_scale", keys.SIScale, t)
+	o.decimals = columnOf(&p.Source, "decimals", keys.Decimals, t)
+	o.siScale = columnOf(&p.Source, "si_scale", keys.SIScale, t)
 	o.guard = scope{table: t}.guard(&p.Source, keys.Where, keys.Unless)
 	scaled := o.decimals >= 0 || o.siScale >= 0
 	if scaled && p.Type == model.TypeNone {

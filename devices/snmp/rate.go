@@ -58,7 +58,9 @@ func (c *counter) next(r reading, at *moment, maxRate float64) (rate float64, qu
 	if !ok || wrapped && implausible {
 		return c.last()
 	}
-	c.rate, c.quality, c.rated = rate, model.QualityGood, true
+	c.rate = rate
+	c.quality = model.QualityGood
+	c.rated = true
 	if r.form == counter32 && maxRate > 0 && maxRate*passed > math.MaxUint32 {
 		c.quality = qualityRange // it may have wrapped more than once
 	}

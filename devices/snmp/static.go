@@ -185,7 +185,8 @@ func (t *tableState) lendLookups(poll map[oid]map[string]reading) (done func()) 
 	var lent []oid
 	for column, values := range s.lookups {
 		if poll[column] == nil {
-			poll[column], lent = values, append(lent, column)
+			poll[column] = values
+			lent = append(lent, column)
 		}
 	}
 	return func() {

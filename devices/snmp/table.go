@@ -171,7 +171,9 @@ func (t *tableState) collect(column int, index string, r reading) bool {
 			w = &row{index: strings.Clone(index)} // it is part of a whole response
 			t.rows[w.index] = w
 		}
-		w.seenInPoll, w.missed, w.line = t.polls, 0, t.scratch.addLine(len(t.columns))
+		w.seenInPoll = t.polls
+		w.missed = 0
+		w.line = t.scratch.addLine(len(t.columns))
 	}
 	at := w.line*len(t.columns) + t.walkedColumns[column]
 	t.scratch.cells[at], t.scratch.when[at] = r, t.now

@@ -79,8 +79,10 @@ func (t *target) readV3Credentials(s devices.Settings) (err error) {
 	if t.priv, err = oneOf("priv_protocol", strings.ToLower(s["priv_protocol"].Text()), privProtocols); err != nil {
 		return err
 	}
-	t.user, t.context = s["user"].Text(), s["context_name"].Text()
-	t.authPassword, t.privPassword = s["auth_password"].Text(), s["priv_password"].Text()
+	t.user = s["user"].Text()
+	t.context = s["context_name"].Text()
+	t.authPassword = s["auth_password"].Text()
+	t.privPassword = s["priv_password"].Text()
 	switch {
 	case t.user == "":
 		return devices.BadSetting("user", "version 3 needs a user")

@@ -115,7 +115,8 @@ func (r *receiver) handlePDU(element []byte, from origin, respond func(pdu []byt
 		}
 	}
 	if err != nil {
-		t.outcome, t.event = outcomeUndecoded, undecoded(from.sender, err)
+		t.outcome = outcomeUndecoded
+		t.event = undecoded(from.sender, err)
 	}
 	return t
 }

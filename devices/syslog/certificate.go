@@ -16,7 +16,8 @@ func hasExpired(handshake error, authorities *x509.CertPool) bool {
 		return false
 	}
 
-	leaf, intermediates := failed.UnverifiedCertificates[0], x509.NewCertPool()
+	leaf := failed.UnverifiedCertificates[0]
+	intermediates := x509.NewCertPool()
 	for _, c := range failed.UnverifiedCertificates[1:] {
 		intermediates.AddCert(c)
 	}

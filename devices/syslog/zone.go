@@ -127,7 +127,8 @@ func (d *dateParser) resolve(local *time.Location, now time.Time) parsedTime {
 		case dialect.IsZone(name):
 			r.at = 0
 		default:
-			r.at, r.unclear = d.instant(local, now), !dialect.Names(d.zone, local)
+			r.at = d.instant(local, now)
+			r.unclear = !dialect.Names(d.zone, local)
 		}
 	}
 	if r.at == 0 || d.ambiguous {

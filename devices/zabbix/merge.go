@@ -102,7 +102,8 @@ func renamedCheck(c profiles.DeviceCheck, values, checks renaming) profiles.Devi
 	for i := range parents {
 		parents[i] = checks.lookup(parents[i])
 	}
-	c.Name, c.DependsOn = checks.lookup(c.Name), strings.Join(parents, ",")
+	c.Name = checks.lookup(c.Name)
+	c.DependsOn = strings.Join(parents, ",")
 	if c.Table != "" {
 		c.Table = values.lookup(c.Table)
 		return c

@@ -86,7 +86,8 @@ func checkPoint(all []profiles.Point, at int, column bool, declared declarations
 	if !p.Source.Decode(&k) {
 		return
 	}
-	made.steps, made.compute = profiles.ReadSteps(p, k.Preprocess), profiles.ReadCompute(p, k.Compute, all)
+	made.steps = profiles.ReadSteps(p, k.Preprocess)
+	made.compute = profiles.ReadCompute(p, k.Compute, all)
 	switch sources := slices.DeleteFunc([]string{k.Key, k.Macro, k.Compute}, func(s string) bool { return s == "" }); {
 	case len(sources) != 1:
 		p.Source.Fault("", "give key or compute, or in a column macro", "it needs exactly one source")
@@ -154,7 +155,8 @@ func checkTable(t *profiles.Table, declared declarations) {
 	if len(k.Index) == 0 {
 		t.Source.Fault("index", "name the macro that tells rows apart", "it names no macro")
 	}
-	made.format, made.each = format{cut: checkGroup(&t.Source, "cut", k.Cut), csv: k.CSV}, checkGroup(&t.Source, "each", k.Each)
+	made.format = format{cut: checkGroup(&t.Source, "cut", k.Cut), csv: k.CSV}
+	made.each = checkGroup(&t.Source, "each", k.Each)
 	severalMacros := len(k.Index) > 1 || k.CSV || len(k.Macros) > 0
 	if k.Each != "" && severalMacros {
 		t.Source.Fault("each", "leave csv and macros out, and name one macro in index", "it gives only one macro")
@@ -165,7 +167,8 @@ func checkTable(t *profiles.Table, declared declarations) {
 	for _, name := range slices.Sorted(maps.Keys(k.Macros)) {
 		made.paths[checkMacro(&t.Source, "macros", name)] = checkPath(&t.Source, "macros", k.Macros[name])
 	}
-	made.where, made.unless = checkPatterns(t, "where", k.Where), checkPatterns(t, "unless", k.Unless)
+	made.where = checkPatterns(t, "where", k.Where)
+	made.unless = checkPatterns(t, "unless", k.Unless)
 	made.filter = profiles.ReadFilter(t, k.Filter)
 	if slices.ContainsFunc(made.filter.Places(), func(i int) bool { return t.Columns[i].Driver.(*item).macro == "" }) {
 		t.Source.Fault("filter", "name only columns that have macro", "it is applied before any key is read")

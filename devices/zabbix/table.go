@@ -93,7 +93,8 @@ func (t *tableState) discover(ctx context.Context, got *reply, limit int) (found
 			}
 		}
 		if name := strings.Join(parts, ","); !seen[name] { // a mount point can be listed twice
-			seen[name], found = true, append(found, discovered{name, macros})
+			seen[name] = true
+			found = append(found, discovered{name, macros})
 		}
 	}
 	if len(found) > limit {

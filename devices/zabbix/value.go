@@ -55,7 +55,8 @@ func (r *round) value(ctx context.Context, p *profiles.Point, macros map[string]
 	if refused := (*refusal)(nil); it.optional && errors.As(err, &refused) && refused.reason == model.ReasonUnsupported {
 		u.Quality = model.Quality{Level: model.Bad, Reason: refused.reason}
 	} else if err != nil {
-		u.Value, u.Quality = model.Value{}, r.problem(what, err)
+		u.Value = model.Value{}
+		u.Quality = r.problem(what, err)
 	}
 	return u
 }

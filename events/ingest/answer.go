@@ -79,7 +79,8 @@ func (c *Config) answer(w http.ResponseWriter, in format, success []byte, refuse
 	}
 	status, body := http.StatusOK, success
 	if refused != nil {
-		status, body = refused.status, in.failure(refused.detail)
+		status = refused.status
+		body = in.failure(refused.detail)
 		c.setRefusalHeaders(w, refused)
 	}
 	w.Header().Set("Content-Type", in.mediaType())

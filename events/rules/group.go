@@ -124,7 +124,9 @@ const maxDistinctBytes = 32 << 10
 // startWaiting moves a group that has reached its threshold to the waiting phase. It drops the
 // individual events and keeps the distinct values.
 func (g *group) startWaiting() {
-	g.seen, g.phase, g.bytes = nil, waiting, g.size()
+	g.seen = nil
+	g.phase = waiting
+	g.bytes = g.size()
 	for value := range g.values {
 		g.bytes += valueBytes + len(value)
 	}

@@ -17,7 +17,9 @@ type Span struct {
 
 func (s *Span) add(e *condition.Subject, set model.Time) {
 	if s.First == 0 {
-		s.First, s.Since, s.Set = e.Committed, e.Key.Time(), set
+		s.First = e.Committed
+		s.Since = e.Key.Time()
+		s.Set = set
 	}
 	s.First = min(s.First, e.Committed)
 	s.Last = max(s.Last, e.Committed)

@@ -99,7 +99,9 @@ func (e *Engine) checkMemory(r *activeRule) {
 func (r *activeRule) stop(why string) {
 	r.stopReason = why + ": make `window` or `count` smaller, or let `by` or `distinct` name something shorter"
 	r.addBytes(-r.bytes)
-	r.groups, r.due, r.recent = map[string]*group{}, nil, recent{}
+	r.groups = map[string]*group{}
+	r.due = nil
+	r.recent = recent{}
 }
 
 // Stopped returns why a rule was stopped, or "" if it was not.

@@ -45,7 +45,8 @@ const reportBytes = 500
 // add applies a stored or replayed finding to a group's reports, and returns the change in size, in
 // bytes.
 func (w reports) add(name string, f *model.KeptEvent) (bytes int) {
-	list, corrects := w[name], textOf(&f.Event, FieldCorrects)
+	list := w[name]
+	corrects := textOf(&f.Event, FieldCorrects)
 	updates := func(r *report) bool {
 		if corrects != "" {
 			return r.position == corrects

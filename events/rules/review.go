@@ -188,7 +188,8 @@ func (v *review) noteLate(at model.Time) {
 	if g == nil {
 		g = &lateGroup{key: string(keyOf(parts, nil)), from: at}
 		if c, ok := v.rule.chains[g.key]; ok && c.began > 0 && c.last+model.Time(v.rule.Window) >= at {
-			g.from, g.truncated = c.began, c.began < v.from+model.Time(v.rule.Window)
+			g.from = c.began
+			g.truncated = c.began < v.from+model.Time(v.rule.Window)
 			v.truncated = v.truncated || g.truncated
 		}
 		v.groups[name] = g

@@ -20,6 +20,8 @@ func (e *Engine) Rewind(now model.Time) {
 		}
 
 		r.addBytes(-r.recent.bytesNow - r.recent.bytesBefore)
-		r.recent, r.missed, r.changed = recent{}, Span{}, now
+		r.recent = recent{}
+		r.missed = Span{}
+		r.changed = now
 	}
 }

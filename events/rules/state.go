@@ -74,7 +74,8 @@ func (e *Engine) Restore(from []byte, reported map[model.ContextID]uint64) error
 			r.restore(savedState)
 			continue
 		}
-		r.number, r.changed = max(reported[r.ID], all.Idle[r.ID]), e.changeTime()
+		r.number = max(reported[r.ID], all.Idle[r.ID])
+		r.changed = e.changeTime()
 		if savedState != nil {
 			r.number = max(r.number, savedState.Number)
 		}

@@ -47,7 +47,9 @@ func (d *Disk) Restart() {
 
 // powerOn restores the power, and resets the plan and the step count.
 func (d *Disk) powerOn() {
-	d.powerOff, d.plan, d.steps = make(chan struct{}), Plan{}, 0
+	d.powerOff = make(chan struct{})
+	d.plan = Plan{}
+	d.steps = 0
 }
 
 // cutNames keeps a random part of the unsynced directory changes.

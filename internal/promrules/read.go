@@ -78,7 +78,8 @@ func readFile(name string, source []byte) (*reader, error) {
 				r.MaxBytes = MaxFileBytes + line
 				r.object(r.Document(append(bytes.Repeat([]byte("\n"), line), part...)), 0)
 			}
-			from, line = next[0], line+bytes.Count(part, []byte("\n"))
+			from = next[0]
+			line += bytes.Count(part, []byte("\n"))
 		}
 	}
 	if known := (*model.Error)(nil); errors.As(r.Err(), &known) {

@@ -111,7 +111,8 @@ func (d *Dialer) connectAll(ctx context.Context, p *proxy, ips []netip.Addr, por
 			conn, err := d.connect(ctx, to, false)
 			r.Tries[i] = peering.Try{To: to.String()}
 			if err != nil {
-				r.Tries[i].Err, r.Tries[i].Silent = connectError(p, to, err), isTimeout(err)
+				r.Tries[i].Err = connectError(p, to, err)
+				r.Tries[i].Silent = isTimeout(err)
 			} else {
 				conns[i] = conn
 			}
@@ -122,7 +123,8 @@ func (d *Dialer) connectAll(ctx context.Context, p *proxy, ips []netip.Addr, por
 	for i, conn := range conns {
 		switch {
 		case i == first:
-			r.Conn, r.IP = conn, netip.AddrPortFrom(ips[i].Unmap(), port)
+			r.Conn = conn
+			r.IP = netip.AddrPortFrom(ips[i].Unmap(), port)
 		case conn != nil:
 			_ = conn.Close()
 		}

@@ -153,7 +153,9 @@ func (r *alertsResult) measureStorm(ctx context.Context, dir string, o *options)
 			return err
 		}
 		if stored > r.stored {
-			r.stored, r.took, progress = stored, time.Since(began), time.Now()
+			r.stored = stored
+			r.took = time.Since(began)
+			progress = time.Now()
 		}
 		if notified := counter.count(); notified > r.notified {
 			r.notified, progress = notified, time.Now()

@@ -202,7 +202,8 @@ func (m *mqttRates) measureRound(pid int, address, token string, qos int, durati
 	}
 	took := time.Since(began)
 	after, err := cpu(pid)
-	m.rate, m.cpu = append(m.rate, float64(sent)/took.Seconds()), append(m.cpu, float64((after-before).Microseconds())/float64(sent))
+	m.rate = append(m.rate, float64(sent)/took.Seconds())
+	m.cpu = append(m.cpu, float64((after-before).Microseconds())/float64(sent))
 	return sent, err
 }
 

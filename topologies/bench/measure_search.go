@@ -146,7 +146,8 @@ func (c *chain) fill(ctx context.Context, events int, f *fillStats) error {
 	if err := c.awaitIndexes(ctx); err != nil {
 		return err
 	}
-	f.Took, f.Index = time.Since(f.Began), time.Since(f.Ended)
+	f.Took = time.Since(f.Began)
+	f.Index = time.Since(f.Ended)
 	fmt.Fprintf(os.Stderr, "  %d events are kept, and their words indexed, after %s\n", events, f.Took.Round(time.Second))
 	return nil
 }

@@ -116,7 +116,8 @@ func (r *startResult) measureStarts(ctx context.Context, dir, program, profile s
 		}
 		fmt.Fprintf(os.Stderr, "  %d own contexts: answers after %.2f s (%.2f s of processor time); as many mounted: after %.2f s (%.2f s)\n",
 			r.contexts, own.Seconds(), usedOwn.Seconds(), mounted.Seconds(), used.Seconds())
-		r.own, r.mounted = append(r.own, own.Seconds()), append(r.mounted, mounted.Seconds())
+		r.own = append(r.own, own.Seconds())
+		r.mounted = append(r.mounted, mounted.Seconds())
 	}
 	if profile == "" {
 		return nil

@@ -91,7 +91,8 @@ func (r *steadyResult) runSteady(ctx context.Context, n *node, address, text str
 
 	err := work.Wait()
 	after, _ := cpu(n.pid())
-	r.cpu, r.achieved = after-before, float64(r.lines)/r.took.Seconds()
+	r.cpu = after - before
+	r.achieved = float64(r.lines) / r.took.Seconds()
 	return err
 }
 

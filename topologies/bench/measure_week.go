@@ -41,7 +41,8 @@ type weekTimes struct {
 func (t weekTimes) meanCPU() float64 { return t.used.Seconds() * 1000 / float64(len(t.took)) }
 
 func measureWeek(ctx context.Context, o *options) (*weekResult, error) {
-	r, end := &weekResult{}, time.Now().Add(-time.Minute).Truncate(scrapeEvery)
+	r := &weekResult{}
+	end := time.Now().Add(-time.Minute).Truncate(scrapeEvery)
 	return r, inDirectory(func(dir string) error {
 		if err := r.measureNodes(ctx, dir, o, end); err != nil {
 			return err

@@ -123,7 +123,8 @@ func compareLatency(ctx context.Context, dir string, o *options) error {
 			if err != nil {
 				return fmt.Errorf("%s: %w", programs[i], err)
 			}
-			p50[i], p99[i] = append(p50[i], seen.P50), append(p99[i], seen.P99)
+			p50[i] = append(p50[i], seen.P50)
+			p99[i] = append(p99[i], seen.P99)
 		}
 	}
 

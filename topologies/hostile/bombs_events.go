@@ -188,7 +188,8 @@ func eventRequestBombs() []*Bomb {
 			return q
 		}),
 		fetch("all events a thousand times", "a question for all events of the victim, 1,000 times in one", "at most 64 are allowed", func(c *Calling) *linkv1.FetchEventsRequest {
-			q, all := &linkv1.FetchEventsRequest{Bytes: math.MaxUint32}, c.offered()
+			q := &linkv1.FetchEventsRequest{Bytes: math.MaxUint32}
+			all := c.offered()
 			for range 1000 {
 				q.Ranges = append(q.Ranges, all)
 			}

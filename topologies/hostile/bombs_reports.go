@@ -47,7 +47,8 @@ func welcomeBombs() []*Bomb {
 		}),
 		meet("crooked restore", "a restore of 3 bytes, and version 4294967295", "restore ID", func(m *linkv1.MeetResponse) { m.Version, m.Restores = math.MaxUint32, [][]byte{{1, 2, 3}} }),
 		meet("refusal as a book", "a refusal of 3 MiB with control characters", "[2Jno", func(m *linkv1.MeetResponse) {
-			m.Refusal, m.Error = "cloned", &modelv1.Error{Kind: 4, Detail: terminalEscapes(3 << 20)}
+			m.Refusal = "cloned"
+			m.Error = &modelv1.Error{Kind: 4, Detail: terminalEscapes(3 << 20)}
 		}),
 	}
 }

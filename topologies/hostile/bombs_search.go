@@ -56,7 +56,8 @@ func searchBombs() []*Bomb {
 			a.Through = &linkv1.EventPlace{Source: p.events(1, 1).GetSource(), Committed: committed}
 		}),
 		bomb("search in circles", "that there is more where it was asked before", []string{"EventPlace"}, func(p *Peer, _ *linkv1.SearchRequest, a *linkv1.SearchResponse) {
-			a.Found, a.Through = p.found(1, 10), &linkv1.EventPlace{Source: p.events(1, 1).GetSource(), Committed: 5}
+			a.Found = p.found(1, 10)
+			a.Through = &linkv1.EventPlace{Source: p.events(1, 1).GetSource(), Committed: 5}
 		}),
 		bomb("more than was asked for", "60,000 events where 100 were asked for, of all times", []string{"EventPiece"}, func(p *Peer, _ *linkv1.SearchRequest, a *linkv1.SearchResponse) {
 			a.Found = p.found(1, 60_000)

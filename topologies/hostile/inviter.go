@@ -110,7 +110,8 @@ func inviterBombs() []*Bomb {
 		}),
 		joined("inviter whose name rings", "an answer to who joins with a name of 1 MiB that rings", "segment", func(r *linkv1.RedeemResponse) { r.Name = terminalEscapes(1 << 20) }),
 		joined("inviter with a book", "an answer to who joins that is an error of 3 MiB", "segment", func(r *linkv1.RedeemResponse) {
-			r.Name, r.Error = "", &modelv1.Error{Kind: 4, Detail: terminalEscapes(3 << 20)}
+			r.Name = ""
+			r.Error = &modelv1.Error{Kind: 4, Detail: terminalEscapes(3 << 20)}
 		}),
 		handed("challenge that is none", "a challenge of 3 MiB that nobody can open", "challenge", []string{"RecoverResponse.challenge"}, func(h *Handing) error {
 			return h.Send(&linkv1.RecoverResponse{Body: &linkv1.RecoverResponse_Challenge{Challenge: make([]byte, 3<<20)}})

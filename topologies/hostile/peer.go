@@ -64,7 +64,9 @@ func Join(ctx context.Context, dir, name, token string) (*Peer, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.Victim, p.Role, p.address = t.Node, t.Inviter.Other(), t.Addresses[0]
+	p.Victim = t.Node
+	p.Role = t.Inviter.Other()
+	p.address = t.Addresses[0]
 	conn, err := p.dial(ctx, pki.ProtocolJoin)
 	if err != nil {
 		return nil, err

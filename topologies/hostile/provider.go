@@ -304,7 +304,8 @@ func (p *Peer) bind(d *linkv1.Delta) *linkv1.ProviderFrame {
 	for i, def := range d.GetDefinitions() {
 		b.Origin = append(b.Origin, 0)
 		b.NumberSteps = append(b.NumberSteps, int64(def.GetNumber()-last-1))
-		b.Key, b.Defined = append(b.Key, uint32(1+i*len(schema.Variables))), append(b.Defined, def.GetDefined())
+		b.Key = append(b.Key, uint32(1+i*len(schema.Variables)))
+		b.Defined = append(b.Defined, def.GetDefined())
 		last = def.GetNumber()
 	}
 	return &linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Bindings{Bindings: b}}

@@ -104,8 +104,11 @@ func (w *world) callOn(ctx context.Context, owner int, random *rand.Rand) {
 			for i := range id {
 				id[i] = byte(random.Uint32())
 			}
-			call.id, call.until = hex.EncodeToString(id[:]), time.Now().Add(queueDeadline)
-			q.Id, q.Until, q.Async = call.id, queueDeadline.String(), true
+			call.id = hex.EncodeToString(id[:])
+			call.until = time.Now().Add(queueDeadline)
+			q.Id = call.id
+			q.Until = queueDeadline.String()
+			q.Async = true
 		}
 		requestCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 		_, err := call.from.request(requestCtx, q)

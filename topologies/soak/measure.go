@@ -88,7 +88,8 @@ func (m *member) measure(ctx context.Context, g *gauges) {
 		}
 	}
 	if g.incarnation[m.index] != incarnation {
-		g.incarnation[m.index], g.before[m.index] = incarnation, g.commits[m.index]
+		g.incarnation[m.index] = incarnation
+		g.before[m.index] = g.commits[m.index]
 	}
 	g.commits[m.index] = g.before[m.index] + read["banyan_commits_confirmed_total"]
 	g.disk[m.index] = append(g.disk[m.index], sample{at, 0, disk})

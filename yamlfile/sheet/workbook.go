@@ -33,7 +33,8 @@ type workbook struct {
 func readWorkbook(source []byte, o Options) (text string, err error) {
 	defer func() {
 		if damage := recover(); damage != nil { // the library trusts the indexes that a file holds
-			text, err = "", fmt.Errorf("the workbook is damaged: %v", damage)
+			text = ""
+			err = fmt.Errorf("the workbook is damaged: %v", damage)
 		}
 	}()
 	file, err := excelize.OpenReader(bytes.NewReader(source), excelize.Options{UnzipSizeLimit: maxUnpacked, UnzipXMLSizeLimit: maxUnpacked})
@@ -41,7 +42,8 @@ func readWorkbook(source []byte, o Options) (text string, err error) {
 		return "", fmt.Errorf("it is not an .xlsx workbook of at most %d MiB unpacked: %w", maxUnpacked>>20, err)
 	}
 	defer file.Close()
-	w, names := workbook{File: file, precision: time.Second}, file.GetSheetList()
+	w := workbook{File: file, precision: time.Second}
+	names := file.GetSheetList()
 	if o.Milliseconds {
 		w.precision = time.Millisecond
 	}

@@ -114,7 +114,9 @@ func (b *Batch) Store(ctx context.Context, mark any) error {
 
 	b.device.count(b.counts)
 	clear(b.events)
-	b.events, b.bytes, b.counts = b.events[:0], 0, counts{}
+	b.events = b.events[:0]
+	b.bytes = 0
+	b.counts = counts{}
 	return nil
 }
 

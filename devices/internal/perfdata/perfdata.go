@@ -74,8 +74,11 @@ func Parse(output []byte) Output {
 		}
 		if split && strings.Contains(line[len(text):], "=") {
 			p.parseItems(i+1, line, len(text)+1)
-		} else if text = line; strings.HasSuffix(strings.TrimSpace(line), "|") { // any other | is part of the text
-			text = line[:strings.LastIndex(line, "|")]
+		} else {
+			text = line
+			if strings.HasSuffix(strings.TrimSpace(line), "|") { // any other | is part of the text
+				text = line[:strings.LastIndex(line, "|")]
+			}
 		}
 		texts = append(texts, strings.TrimRight(text, " "))
 		continued = continued || i > 0 && text != line
@@ -149,7 +152,8 @@ func (p *parser) parseItem(label, text string) error {
 	case len(p.metrics) == MaxMetrics:
 		return fmt.Errorf("there are more than %d metrics", MaxMetrics)
 	default:
-		p.indexes[label], p.metrics = len(p.metrics), append(p.metrics, m)
+		p.indexes[label] = len(p.metrics)
+		p.metrics = append(p.metrics, m)
 	}
 	if i := slices.IndexFunc(errs[:], func(err error) bool { return err != nil }); i >= 0 {
 		return errs[i]

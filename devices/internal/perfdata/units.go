@@ -29,7 +29,8 @@ func (m Metric) In(unit string) Metric {
 	m.Value = convert(m.Value)
 	m.Min = convert(m.Min)
 	m.Max = convert(m.Max)
-	m.Warning, m.Critical = m.Warning.converted(convert), m.Critical.converted(convert)
+	m.Warning = m.Warning.converted(convert)
+	m.Critical = m.Critical.converted(convert)
 	return m
 }
 

@@ -40,7 +40,8 @@ type Config struct {
 
 func (c *Config) validate() error {
 	c.Switches = cmp.Or(c.Switches, Reference)
-	c.UPSs, c.Servers = cmp.Or(c.UPSs, max(c.Switches/20, 1)), cmp.Or(c.Servers, max(c.Switches/20, 1))
+	c.UPSs = cmp.Or(c.UPSs, max(c.Switches/20, 1))
+	c.Servers = cmp.Or(c.Servers, max(c.Switches/20, 1))
 	if c.Now == nil {
 		c.Now = time.Now
 	}

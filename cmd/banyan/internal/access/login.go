@@ -105,7 +105,8 @@ func login(c *cli.Invocation, cmd *cobra.Command, p *cli.Profile, asToken bool, 
 	if err != nil {
 		return err
 	}
-	p.Token, p.Expires = session.GetToken(), session.GetExpires()
+	p.Token = session.GetToken()
+	p.Expires = session.GetExpires()
 	ctx, stop := c.RestartTimeout(cmd.Context(), client)
 	defer stop()
 	client.Target.Logins = &cli.ProfileLogins{Profile: p, Name: name}

@@ -49,7 +49,8 @@ func resetUser(ctx context.Context, c *cli.Invocation, dir string, r server.Rese
 	}
 
 	host, _ := os.Hostname() // only for the audit log
-	r.By, r.From = "system user "+systemUser(), "the data directory on "+cmp.Or(host, "this host")
+	r.By = "system user " + systemUser()
+	r.From = "the data directory on " + cmp.Or(host, "this host")
 	outcome, err := server.ResetUser(ctx, data, r, password)
 	switch {
 	case err != nil:

@@ -159,7 +159,8 @@ func (b *Bootstrap) check(cmd *cobra.Command) (err error) {
 		return err
 	}
 	// `banyan login` trims what it reads in the same way.
-	b.password, b.token = strings.TrimSpace(b.password), strings.TrimSpace(b.token)
+	b.password = strings.TrimSpace(b.password)
+	b.token = strings.TrimSpace(b.token)
 	switch {
 	case b.password == "":
 		return cli.Usagef(cmd, "the first start needs a password for admin: set %[1]sPASSWORD_FILE or %[1]sPASSWORD", bootstrapPrefix)

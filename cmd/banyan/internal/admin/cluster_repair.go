@@ -57,7 +57,8 @@ func rebuildMember(ctx context.Context, c *cli.Invocation, name string, yes bool
 	if err != nil {
 		return err
 	}
-	found, rows := rebuildJSON{Member: name, Differences: []differenceJSON{}}, cli.TableOf(answer, "differences")
+	found := rebuildJSON{Member: name, Differences: []differenceJSON{}}
+	rows := cli.TableOf(answer, "differences")
 	found.Total, _ = strconv.Atoi(cli.Result(answer, "total"))
 	for i := range rows.Rows {
 		found.Differences = append(found.Differences, differenceJSON{rows.Cell(i, "kind"), rows.Cell(i, "name"), rows.Cell(i, "member"), rows.Cell(i, "leader")})

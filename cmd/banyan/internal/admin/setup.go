@@ -217,7 +217,8 @@ func (s *setupRun) logIn(ctx context.Context, file server.File, password string)
 	if err != nil {
 		return nil, err
 	}
-	p.Token, p.Expires = session.GetToken(), session.GetExpires()
+	p.Token = session.GetToken()
+	p.Expires = session.GetExpires()
 	if err := p.Write(name); err != nil {
 		s.Note("The session was not saved in a profile: %s", cli.Clean(err.Error()))
 		return client, nil
@@ -229,7 +230,8 @@ func (s *setupRun) logIn(ctx context.Context, file server.File, password string)
 // joinInviter redeems the invitation and waits until the link is up.
 func (s *setupRun) joinInviter(ctx context.Context, client *cli.Client, given cli.Named, hasTimeout bool) error {
 	if !hasTimeout {
-		client.Limit, client.Until = peering.JoinTimeout, time.Now().Add(peering.JoinTimeout)
+		client.Limit = peering.JoinTimeout
+		client.Until = time.Now().Add(peering.JoinTimeout)
 	}
 	ctx, stop := client.Bound(ctx)
 	defer stop()

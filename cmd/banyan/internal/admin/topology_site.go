@@ -37,7 +37,8 @@ The site has the faults that the file of --faults lists at the moment, one "DEVI
 			if cfg.Switches < 1 || cfg.Delay < 0 {
 				return cli.Usagef(cmd, "--switches must be at least 1, and --delay must not be negative")
 			}
-			cfg.Settings, cfg.Progress = args[0], func(line string) { t.Note("%s", cli.Clean(line)) }
+			cfg.Settings = args[0]
+			cfg.Progress = func(line string) { t.Note("%s", cli.Clean(line)) }
 			return topologies.ServeSite(cmd.Context(), cfg)
 		},
 	}

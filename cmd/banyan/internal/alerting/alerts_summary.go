@@ -114,12 +114,15 @@ func alertSummary(ctx context.Context, c *cli.Invocation, what string, q *apiv1.
 		return nil, err
 	}
 	for summary := all.GetSummary(); summary.GetNext() != ""; {
-		q.Since, q.Until, q.After = all.GetFrom(), all.GetUntil(), summary.GetNext()
+		q.Since = all.GetFrom()
+		q.Until = all.GetUntil()
+		q.After = summary.GetNext()
 		page, err := cli.Ask(ctx, client, what, model.Address{}, client.Alerts.GetAlertStats, q)
 		if err != nil {
 			return nil, err
 		}
-		summary.Alerts, summary.Next = append(summary.Alerts, page.GetSummary().GetAlerts()...), page.GetSummary().GetNext()
+		summary.Alerts = append(summary.Alerts, page.GetSummary().GetAlerts()...)
+		summary.Next = page.GetSummary().GetNext()
 		for _, node := range page.GetMissing() {
 			if !slices.Contains(all.GetMissing(), node) {
 				all.Missing = append(all.Missing, node)

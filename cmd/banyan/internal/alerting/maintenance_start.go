@@ -132,7 +132,8 @@ func nodesForWindows(sites []*apiv1.SiteStatus) []windowTarget {
 		switch tenant := targets[0].ownerPath; {
 		case len(site.GetVia()) == 0:
 		case tenant != "" && len(site.GetVia()) == 1 && strings.HasSuffix(site.GetPath(), tenant):
-			targets[0].root, targets[0].via = site.GetPath(), site.GetVia()
+			targets[0].root = site.GetPath()
+			targets[0].via = site.GetVia()
 		default:
 			targets = append(targets, windowTarget{root: rootOfSite(site), via: site.GetVia()})
 		}

@@ -121,7 +121,8 @@ func (c *Invocation) Dial(target *Target) (*Client, error) {
 		Session:   apiv1connect.NewSessionServiceClient(httpClient, target.URL, options), nodes: apiv1connect.NewNodeServiceClient(httpClient, target.URL, options),
 	}
 	if c.Timeout > 0 {
-		client.Limit, client.Until = c.Timeout, c.Began.Add(c.Timeout)
+		client.Limit = c.Timeout
+		client.Until = c.Began.Add(c.Timeout)
 	}
 	return client, nil
 }
@@ -185,7 +186,9 @@ func Ask[Q, S any](
 func LoginError(op string, address model.Address, err error) error {
 	var e *model.Error
 	if errors.As(err, &e) && (e.Kind == model.KindUnavailable || e.Kind == model.KindTimeout) {
-		e.Op, e.Path, e.Name = op, address.Path, address.Name
+		e.Op = op
+		e.Path = address.Path
+		e.Name = address.Name
 	}
 	return err
 }

@@ -74,7 +74,8 @@ func (client *Client) ClusterStatus(ctx context.Context) (*ClusterStatus, error)
 	if err != nil {
 		return nil, err
 	}
-	status, rows := &ClusterStatus{}, TableOf(answer, "members")
+	status := &ClusterStatus{}
+	rows := TableOf(answer, "members")
 	status.Tolerance, _ = strconv.Atoi(Result(answer, "tolerance"))
 	status.Version = Result(answer, "version")
 	for i := range rows.Rows {

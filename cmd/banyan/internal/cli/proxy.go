@@ -47,7 +47,8 @@ func (p *ProxyFlags) Give(c *Invocation, cmd *cobra.Command, arguments *Named) e
 	if err != nil {
 		return err
 	}
-	arguments.Values["proxy_user"], arguments.Values["proxy_password"] = structpb.NewStringValue(p.User), structpb.NewStringValue(password)
+	arguments.Values["proxy_user"] = structpb.NewStringValue(p.User)
+	arguments.Values["proxy_password"] = structpb.NewStringValue(password)
 	return nil
 }
 

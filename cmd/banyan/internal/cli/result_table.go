@@ -34,7 +34,8 @@ func ReadTable(v *structpb.Value) ResultTable {
 	fields := v.GetStructValue().GetFields()
 	for _, column := range fields["columns"].GetListValue().GetValues() {
 		attributes := column.GetStructValue().GetFields()
-		t.Names, t.Types = append(t.Names, attributes["name"].GetStringValue()), append(t.Types, attributes["type"].GetStringValue())
+		t.Names = append(t.Names, attributes["name"].GetStringValue())
+		t.Types = append(t.Types, attributes["type"].GetStringValue())
 	}
 	t.Rows = fields["rows"].GetListValue().GetValues()
 	return t

@@ -101,7 +101,8 @@ func (r *stateReader) read(part *apiv1.ExportResponse) error {
 		}
 		r.state.Contexts[decoded.Path] = decoded
 	}
-	r.state.Node, r.state.Change = part.GetNode(), part.GetChange()
+	r.state.Node = part.GetNode()
+	r.state.Change = part.GetChange()
 	return nil
 }
 

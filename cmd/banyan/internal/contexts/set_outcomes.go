@@ -110,7 +110,8 @@ func (b *bulkChange) add(state *settings.State, c *settings.Context, listed bool
 		case listed:
 			o.fail(model.Errorf(model.KindNotFound, "the kind %s has no setting %s", c.Kind.Name, name))
 		default:
-			o.Outcome, o.Detail = outcomeSkipped, fmt.Sprintf("the kind %s has no setting %s", c.Kind.Name, name)
+			o.Outcome = outcomeSkipped
+			o.Detail = fmt.Sprintf("the kind %s has no setting %s", c.Kind.Name, name)
 		}
 		return
 	}
@@ -236,7 +237,8 @@ func (o *outcome) setFromQueued(info *apiv1.RequestInfo) {
 	o.code = cli.OutcomeCode(info)
 	switch {
 	case o.code == cli.ExitQueued:
-		o.Outcome, o.Detail = outcomeQueued, "until "+cli.WholeSeconds(info.GetUntil())+", request "+info.GetId()
+		o.Outcome = outcomeQueued
+		o.Detail = "until " + cli.WholeSeconds(info.GetUntil()) + ", request " + info.GetId()
 	case info.GetFate() == model.FateUnknown.String():
 		o.Outcome = outcomeUnknown
 	}

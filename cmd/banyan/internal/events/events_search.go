@@ -137,7 +137,8 @@ func searchAll(ctx context.Context, client *cli.Client, q *apiv1.SearchRequest, 
 		for _, m := range answer.GetMissing() {
 			gaps.missing = append(slices.DeleteFunc(gaps.missing, func(before *apiv1.MissingNode) bool { return before.GetId() == m.GetId() }), m)
 		}
-		gaps.others, gaps.damaged = max(gaps.others, answer.GetMoreMissing()), gaps.damaged+answer.GetDamaged()
+		gaps.others = max(gaps.others, answer.GetMoreMissing())
+		gaps.damaged += answer.GetDamaged()
 		q.After = answer.GetCursor()
 		if q.GetAfter() == "" || f.limit > 0 && found >= f.limit {
 			return gaps, nil

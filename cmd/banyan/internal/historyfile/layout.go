@@ -300,7 +300,8 @@ func (r *reader) distinct(column int) (texts []string, second []model.Cell) {
 	seen := map[string]bool{}
 	for _, row := range r.rows {
 		if text := row[column].Text; !seen[text] {
-			seen[text], texts = true, append(texts, text)
+			seen[text] = true
+			texts = append(texts, text)
 			if len(texts) == 2 {
 				second = row
 			}

@@ -26,7 +26,8 @@ var (
 // readValue returns a row's value in the variable's unit. If the row has no value, it also sets the
 // quality of wire to gap or bad.
 func (r *reader) readValue(row []model.Cell, wire *apiv1.HistorySample) (value model.Value, err error) {
-	text, isGood := row[r.value].Text, cmp.Or(wire.GetQuality(), good) == good
+	text := row[r.value].Text
+	isGood := cmp.Or(wire.GetQuality(), good) == good
 	switch lower := strings.ToLower(text); {
 	case text == "", r.Type != model.TypeString && slices.Contains(noValues, lower):
 	case r.Type != model.TypeString && slices.Contains(badValues, lower):

@@ -146,7 +146,8 @@ func namedValues(text string) string {
 		if seen[n] || len(seen) == 1000 {
 			return ""
 		}
-		seen[n], pairs = true, append(pairs, fmt.Sprintf("%d: %q", n, m[2]))
+		seen[n] = true
+		pairs = append(pairs, fmt.Sprintf("%d: %q", n, m[2]))
 	}
 	return strings.Join(pairs, ", ")
 }

@@ -56,7 +56,8 @@ with "banyan set", and remove it with "banyan remove".`,
 
 // onDisplay makes a command whose argument is a display.
 func onDisplay(c *cli.Invocation, cmd *cobra.Command, run func(ctx context.Context, client *cli.Client, display model.Path) error) *cobra.Command {
-	cmd.Args, cmd.ValidArgsFunction = cobra.ExactArgs(1), c.CompleteChild(displaysPath)
+	cmd.Args = cobra.ExactArgs(1)
+	cmd.ValidArgsFunction = c.CompleteChild(displaysPath)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		display, err := displaysPath.Child(args[0])
 		if err != nil {

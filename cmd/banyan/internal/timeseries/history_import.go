@@ -115,7 +115,8 @@ func importFile(ctx context.Context, c *cli.Invocation, address model.Address, n
 	if err != nil {
 		return err
 	}
-	o.Variable, o.VariableUnit = address.Name, about.GetUnit()
+	o.Variable = address.Name
+	o.VariableUnit = about.GetUnit()
 	if o.Type, err = model.ParseType(about.GetType()); err != nil {
 		return err
 	}

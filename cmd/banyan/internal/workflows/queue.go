@@ -69,7 +69,8 @@ func onQueue(c *cli.Invocation, cmd *cobra.Command, run func(ctx context.Context
 // call gives each request its own --timeout, on top of the time that it is meant to wait.
 func (q *queueClient) call(ctx context.Context, function string, given cli.Named, wait time.Duration, until string) (*apiv1.CallResponse, error) {
 	if q.Timeout > 0 {
-		q.client.Limit, q.client.Until = q.Timeout+wait, time.Now().Add(q.Timeout+wait)
+		q.client.Limit = q.Timeout + wait
+		q.client.Until = time.Now().Add(q.Timeout + wait)
 	}
 	ctx, stop := q.client.Bound(ctx)
 	defer stop()

@@ -60,7 +60,8 @@ func listTasks(c *cli.Invocation, cmd *cobra.Command) error {
 		form := map[string]any{"path": info.GetPath(), "stale": info.GetStale() != ""}
 		for _, v := range info.GetVariables() {
 			r := v.GetReading()
-			texts[r.GetName()], form[r.GetName()] = cli.CellText(r.GetType(), r.GetValue()), cli.ValueJSON(r.GetType(), r.GetValue())
+			texts[r.GetName()] = cli.CellText(r.GetType(), r.GetValue())
+			form[r.GetName()] = cli.ValueJSON(r.GetType(), r.GetValue())
 		}
 		if info.GetStale() != "" {
 			texts = map[string]string{"state": "stale"}

@@ -119,7 +119,8 @@ func (n *node) handled() bool { return n != nil && n.reported }
 func (c *converter) note(at *node, format string, args ...any) {
 	n := Note{at.line, printable(fmt.Sprintf(format, args...))}
 	if !c.noted[n] {
-		c.noted[n], c.Notes = true, append(c.Notes, n)
+		c.noted[n] = true
+		c.Notes = append(c.Notes, n)
 	}
 }
 

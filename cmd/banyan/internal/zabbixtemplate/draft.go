@@ -77,7 +77,9 @@ func (s *scope) add(p *point, name, description string) error {
 	if len(s.points) >= s.maxPoints || s.bytes+size > maxSchemaBytes {
 		return fmt.Errorf("the profile or table is full, with %d variables", len(s.points))
 	}
-	p.scope, p.name, s.bytes = s, s.names.take(name, "_"), s.bytes+size
+	p.scope = s
+	p.name = s.names.take(name, "_")
+	s.bytes += size
 	p.keys.text("unit", p.unit)
 	p.keys.text("description", description)
 	s.points = append(s.points, p)

@@ -44,7 +44,8 @@ var errDisabled = errors.New("it is disabled in the template; see --disabled")
 func (t *template) originOf(n *node, g *group) (o origin, err error) {
 	disabled := false
 	for level := 0; ; level++ {
-		o.steps, disabled = append(stepsOf(n), o.steps...), disabled || n.disabled()
+		o.steps = append(stepsOf(n), o.steps...)
+		disabled = disabled || n.disabled()
 		if typeOf(n) != "DEPENDENT" {
 			break
 		}
@@ -198,7 +199,8 @@ func (t *template) addItem(n *node, g *group, s *scope, p *point, steps []step) 
 	if err := s.add(p, slug(t.latinName(n), "_", "item"), t.describe(n)); err != nil {
 		return err
 	}
-	g.points[n.get("key")], p.rows = p, g.rowsOf(n, "ITEM_PROTOTYPE")
+	g.points[n.get("key")] = p
+	p.rows = g.rowsOf(n, "ITEM_PROTOTYPE")
 	if p.interval > 0 {
 		t.intervals[p.interval]++
 	}

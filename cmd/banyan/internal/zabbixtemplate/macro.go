@@ -71,7 +71,8 @@ func (t *template) gatherMacros() {
 			t.note(n, "macro %.80q is left out: its name is malformed", n.get("macro"))
 			continue
 		}
-		m.value, m.secret = n.raw("value"), n.enum("type", "TEXT", "TEXT") != "TEXT"
+		m.value = n.raw("value")
+		m.secret = n.enum("type", "TEXT", "TEXT") != "TEXT"
 		t.macros[m.name] = append(t.macros[m.name], m)
 	}
 	t.markSecrets()

@@ -165,7 +165,8 @@ func (s *scope) macro(name string) *point {
 	undeclared := s.macros != nil && s.macros[name] == nil
 	if undeclared && s.kind == kindSNMP && name == snmpIndex {
 		p := &point{scope: s, name: s.names.take("snmpindex", "_"), text: true, keys: fields{"index: row", "type: string"}}
-		s.macros[name], s.points = p, append(s.points, p)
+		s.macros[name] = p
+		s.points = append(s.points, p)
 		s.keys.value("index", `["row:rest"]`)
 	}
 	if undeclared && s.kind == kindAgent && isDiscoveryMacro(name) {
@@ -220,7 +221,9 @@ func (t *template) filterOf(n *node, s *scope) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		all, byID[c.get("formulaid")], byMacro[c.get("macro")] = append(all, text), text, append(byMacro[c.get("macro")], text)
+		all = append(all, text)
+		byID[c.get("formulaid")] = text
+		byMacro[c.get("macro")] = append(byMacro[c.get("macro")], text)
 	}
 	filter, formula := "", n.get("formula")
 	var err error
@@ -277,7 +280,9 @@ func (t *template) conditionOf(c *node, s *scope) (string, error) {
 	}
 	pattern, err := t.expandConstant(c.raw("value"))
 	if given, inverse := strings.CutPrefix(t.Macros[pattern], "!"); inverse && strings.HasPrefix(pattern, "@") {
-		t.lookedUp[pattern], pattern, negated = true, given, !negated
+		t.lookedUp[pattern] = true
+		pattern = given
+		negated = !negated
 	}
 	if err == nil {
 		pattern, err = t.pattern(pattern)

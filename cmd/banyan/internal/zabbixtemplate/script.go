@@ -136,7 +136,8 @@ func withFields(steps []step) []step {
 		picksField := steps[i+1].kind == "JSONPATH" && pick != nil
 		if onlySplits && picksField {
 			field := steps[i+1]
-			field.kind, field.parameters = "REGEX", []string{fmt.Sprintf(`^\s*(?:[^%[1]s]+%[1]s+){%[2]s}(\S+)`, split[1], pick[1]), `\1`}
+			field.kind = "REGEX"
+			field.parameters = []string{fmt.Sprintf(`^\s*(?:[^%[1]s]+%[1]s+){%[2]s}(\S+)`, split[1], pick[1]), `\1`}
 			return slices.Concat(steps[:i], []step{field}, steps[i+2:])
 		}
 	}

@@ -218,7 +218,8 @@ func (p *parser) legacyCall() *term {
 	if host := p.match(legacyHost); host != nil {
 		t.host, t.key = host[1], p.key()
 		if dot := strings.LastIndexByte(t.key, '.'); dot >= 0 && !strings.HasSuffix(t.key, "]") { // the key has consumed the function's name: give it back
-			t.key, p.rest = t.key[:dot], p.source[len(p.source)-len(p.rest)-len(t.key[dot:]):]
+			p.rest = p.source[len(p.source)-len(p.rest)-len(t.key[dot:]):]
+			t.key = t.key[:dot]
 		}
 		if !p.accept(".") {
 			return p.fail()

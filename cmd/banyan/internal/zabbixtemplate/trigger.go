@@ -82,7 +82,8 @@ func (t *template) convertTrigger(tr *trigger) error {
 	case tr.group.table != nil && x.scope != tr.group.table:
 		return errScopes
 	}
-	tr.scope, tr.name = x.scope, x.scope.checkNames.take(slug(onHost.ReplaceAllString(tr.get("name"), ""), "-", slug(x.items[0].name, "-", "trigger")), "-")
+	tr.scope = x.scope
+	tr.name = x.scope.checkNames.take(slug(onHost.ReplaceAllString(tr.get("name"), ""), "-", slug(x.items[0].name, "-", "trigger")), "-")
 	tr.keys.text("table", x.scope.name)
 	tr.keys.text("value", x.items[0].name)
 	tr.keys.text("where", where)

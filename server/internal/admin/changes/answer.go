@@ -118,11 +118,14 @@ func (a *answer) relocate(move func(model.Path) (model.Path, bool), root model.P
 		if !known {
 			continue
 		}
-		r.Path, r.Then, r.Root = path, orElse(r.Then, path), orElse(r.Root, root)
+		r.Path = path
+		r.Then = orElse(r.Then, path)
+		r.Root = orElse(r.Root, root)
 		r.Items = slices.Clone(r.Items)
 		for i := range r.Items {
 			it := &r.Items[i]
-			it.Old.Value, it.New.Value = router.Relocate(it.Old.Value, move), router.Relocate(it.New.Value, move)
+			it.Old.Value = router.Relocate(it.Old.Value, move)
+			it.New.Value = router.Relocate(it.New.Value, move)
 		}
 		relocated = append(relocated, r)
 	}

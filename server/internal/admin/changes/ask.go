@@ -137,7 +137,8 @@ func gapOf(m *links.Mount, err error) gap {
 
 // ask sends a query to one mount, and translates the answer to this node's paths.
 func (s *Service) ask(ctx context.Context, who access.Principal, m *links.Mount, q query) (*answer, error) {
-	q.Paths, q.Via = pathsIn(m.Path, q.Paths), append(slices.Clip(q.Via), s.cfg.ID)
+	q.Paths = pathsIn(m.Path, q.Paths)
+	q.Via = append(slices.Clip(q.Via), s.cfg.ID)
 	response, err := s.cfg.Router.PassOn(ctx, who, m.Path, router.FunctionChanges, model.Argument{Name: fieldQuery, Value: model.Bytes(encode(q))})
 	if err != nil {
 		return nil, err

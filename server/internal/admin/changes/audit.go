@@ -22,7 +22,8 @@ func (s *Service) Replaced(ctx context.Context, who access.Principal, rows []sto
 	for i := range rows {
 		if r := &rows[i]; r.Outcome == audit.OutcomeDone && (r.Operation == opSet || r.Operation == opRemove) {
 			at := target{r.Time, r.Operation, r.Path}
-			indexes[at], times[r.Time] = append(indexes[at], i), true
+			indexes[at] = append(indexes[at], i)
+			times[r.Time] = true
 		}
 	}
 

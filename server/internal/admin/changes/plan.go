@@ -92,7 +92,8 @@ func (st *step) put(f field, v model.Value) {
 // conclude sets a step's outcome and detail, if the step is still ready.
 func (st *step) conclude(outcome, format string, arguments ...any) {
 	if st.Outcome == outcomeReady {
-		st.Outcome, st.Detail = outcome, fmt.Sprintf(format, arguments...)
+		st.Outcome = outcome
+		st.Detail = fmt.Sprintf(format, arguments...)
 	}
 }
 
@@ -189,7 +190,8 @@ func (p *planner) stepOf(c *change, r row) *step {
 		if st.exists {
 			st.present = &c.lineage.context
 		}
-		p.stepByLineage[c.lineage], p.steps = st, append(p.steps, st)
+		p.stepByLineage[c.lineage] = st
+		p.steps = append(p.steps, st)
 	}
 	st.Undoes = append(st.Undoes, c.id)
 	return st

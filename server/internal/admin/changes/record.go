@@ -113,7 +113,10 @@ func (s *Service) attach(commit *store.Commit, r *record, secrets map[int]*repla
 func (r *record) withoutValues(space int) []byte {
 	for i := range r.Entries {
 		e := &r.Entries[i]
-		e.TooLarge, e.Learned, e.TaggedParts, e.Written = true, nil, nil, model.Typed{}
+		e.TooLarge = true
+		e.Learned = nil
+		e.TaggedParts = nil
+		e.Written = model.Typed{}
 		for j := range e.Items {
 			if it := &e.Items[j]; slices.Contains(subjectSettings, it.Name) && access.HasSubject(e.Kind) {
 				continue // this setting decides who may see the entry

@@ -82,7 +82,8 @@ func (s *Service) refuseEnforced(v *viewer, steps []row) {
 		if v.has(access.Entity{Path: assignment, Kind: kindAssignment}, model.RightView) {
 			name = "the fleet assignment " + assignment.Base()
 		}
-		r.Outcome, r.Detail = outcomeRefused, fmt.Sprintf("%s of %s enforces it: change that assignment, or undo its last change", name, s.cfg.Name)
+		r.Outcome = outcomeRefused
+		r.Detail = fmt.Sprintf("%s of %s enforces it: change that assignment, or undo its last change", name, s.cfg.Name)
 	}
 }
 
@@ -169,10 +170,12 @@ func refusalOf(plan *answer, id string) error {
 func notFound(id string, gaps []gap) error {
 	e := &model.Error{Kind: model.KindNotFound, Detail: "there is no change " + id, Remedy: "it may have expired; `banyan changes` lists the others"}
 	if at := slices.IndexFunc(gaps, func(g gap) bool { return g.Cause == causeUnreachable }); at >= 0 {
-		e.Kind, e.Remedy = model.KindUnavailable, gaps[at].text()
+		e.Kind = model.KindUnavailable
+		e.Remedy = gaps[at].text()
 		e.Detail = "no node that has answered has the change " + id
 	} else if len(gaps) > 0 {
-		e.Detail, e.Remedy = "the change "+id+" was not found", "it may have expired, or belong to a node that cannot be asked: "+gaps[0].text()
+		e.Detail = "the change " + id + " was not found"
+		e.Remedy = "it may have expired, or belong to a node that cannot be asked: " + gaps[0].text()
 	}
 	return e
 }
@@ -186,7 +189,8 @@ func byOwner(rows []row) (owners [][]*row) {
 			continue
 		}
 		if _, known := index[r.Root]; !known {
-			index[r.Root], owners = len(owners), append(owners, nil)
+			index[r.Root] = len(owners)
+			owners = append(owners, nil)
 		}
 		owners[index[r.Root]] = append(owners[index[r.Root]], r)
 	}

@@ -70,7 +70,8 @@ func (v *viewer) filter(r *row, subject *access.Subject) bool {
 	r.Items = nil
 	for _, it := range all {
 		if v.sees(it.entity(context), r) {
-			it.Old.Value, it.New.Value = v.cfg.Router.Shown(v.who, it.Old.Value), v.cfg.Router.Shown(v.who, it.New.Value)
+			it.Old.Value = v.cfg.Router.Shown(v.who, it.Old.Value)
+			it.New.Value = v.cfg.Router.Shown(v.who, it.New.Value)
 			r.Items = append(r.Items, it)
 		}
 	}
@@ -134,7 +135,8 @@ func (v *viewer) rowOf(c *change) (row, bool) {
 	for i := range r.Items {
 		if it := &r.Items[i]; !it.Secret && !c.TooLarge {
 			it.Default.Value = defaultOf(v.schemaOf(c), it.field)
-			it.Old.Value, it.New.Value = v.masked(c, it.field, it.Old.Value), v.masked(c, it.field, it.New.Value)
+			it.Old.Value = v.masked(c, it.field, it.Old.Value)
+			it.New.Value = v.masked(c, it.field, it.New.Value)
 		}
 	}
 	return r, true
@@ -213,10 +215,12 @@ func shorten(r row, limit int) row {
 			isText := value.Type() == model.TypeString
 			switch {
 			case isText && looksLikeToken(value.Text()):
-				*value, it.Truncated = model.String("(it contains a token)"), true
+				*value = model.String("(it contains a token)")
+				it.Truncated = true
 			case value.Size() <= limit:
 			case isText:
-				*value, it.Truncated = model.String(clip.Marked(value.Text(), limit, "…")), true
+				*value = model.String(clip.Marked(value.Text(), limit, "…"))
+				it.Truncated = true
 			default:
 				*value, it.Truncated = model.Value{}, true
 			}

@@ -180,6 +180,7 @@ func (h *handover) apply(ctx context.Context, dryRun bool, e router.Edit) error 
 }
 
 func (h *handover) note(about *tree.Context, n references.Note) {
-	n.Node, n.Path = h.cfg.History.Owner(about).Name, about.Path
+	n.Node = h.cfg.History.Owner(about).Name
+	n.Path = about.Path
 	h.notes = append(h.notes, n)
 }

@@ -244,7 +244,8 @@ func (h *handover) planDevice(ctx context.Context) error {
 // planTags turns an inherited tag into the device's own if the new place lacks its key, so that the same
 // routes and reports select the device. It adds notes for the other tags that change.
 func (h *handover) planTags() {
-	device, reader := &h.old[0], tags.NewReader(h.cfg.Tree, h.cfg.Router.Decider(), h.who)
+	device := &h.old[0]
+	reader := tags.NewReader(h.cfg.Tree, h.cfg.Router.Decider(), h.who)
 	before := reader.At(device.Path)
 	after := maps.Collect(maps.All(reader.At(h.move.To)))
 	own := maps.Collect(maps.All(h.create.Tags))

@@ -131,7 +131,8 @@ func (s *Service) siteOf(name string, mounts []tree.Context) *site {
 	for _, link := range controller.DirectlyBelow(s.cfg.Tree, controller.LinksPath) {
 		samePeer := !found.peer.IsZero() && link.SettingNamed(links.SettingPeer).Text() == found.peer.String()
 		if link.Path.Base() == name || samePeer {
-			found.toRemove, found.links = append(found.toRemove, link), append(found.links, link.Path.Base())
+			found.toRemove = append(found.toRemove, link)
+			found.links = append(found.links, link.Path.Base())
 		}
 	}
 

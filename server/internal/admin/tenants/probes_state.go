@@ -79,8 +79,10 @@ func (s *Service) valuesOfProbe(probe *tree.Context, link string) map[string]mod
 	values := map[string]model.Value{variableSite: model.Ref(model.Address{Path: isolation.PointOf(probe.Path)})}
 	c, linked := s.Enrolment.LinkNamed(link)
 	if !linked {
-		values[links.VariableState], values[controller.VariableDetail] = model.String(stateUnlinked), model.String("it has no invitation")
-		values[links.VariableSince], values[links.VariableSkew] = model.Value{}, model.Value{}
+		values[links.VariableState] = model.String(stateUnlinked)
+		values[controller.VariableDetail] = model.String("it has no invitation")
+		values[links.VariableSince] = model.Value{}
+		values[links.VariableSkew] = model.Value{}
 		return values
 	}
 

@@ -43,13 +43,16 @@ func (s *Service) publisher() func(context.Context) {
 func (s *Service) samplesOf(tenant *tree.Context, a *account) *samples {
 	home, out := homeOf(tenant), &samples{}
 	state, detail := s.stateOf(tenant, a)
-	out[variableState].Value, out[variableDetail].Value = model.String(state), model.String(detail)
+	out[variableState].Value = model.String(state)
+	out[variableDetail].Value = model.String(detail)
 	out[variableHome].Value = model.Ref(model.Address{Path: home})
 	if home == tenant.Path {
 		s.mu.Lock()
 		used := s.recentUsageOf(tenant, a)
-		out[variableDevices].Value, out[variableContexts].Value = model.Int64(used.devices), model.Int64(used.contexts)
-		out[variableEvents].Value, out[variableRefused].Value = model.Int64(a.eventsAt(s.Now())), model.Int64(a.refused)
+		out[variableDevices].Value = model.Int64(used.devices)
+		out[variableContexts].Value = model.Int64(used.contexts)
+		out[variableEvents].Value = model.Int64(a.eventsAt(s.Now()))
+		out[variableRefused].Value = model.Int64(a.refused)
 		out[variableStorage].Value = a.storage
 		s.mu.Unlock()
 	}

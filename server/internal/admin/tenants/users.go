@@ -150,7 +150,9 @@ func (s *Service) addUser(ctx context.Context, tenant *tree.Context, path model.
 func (s *Service) changeUser(ctx context.Context, p *controller.Proposal, change func([]store.Setting) store.Change) error {
 	kind := s.Kinds[controller.KindUser]
 	relied := s.Policies.Relied(ctx, p.By, p.Path)
-	p.Schema, p.Tree, p.Rights = kind.Schema, s.Tree, s.Router.Decider()
+	p.Schema = kind.Schema
+	p.Tree = s.Tree
+	p.Rights = s.Router.Decider()
 	if err := kind.Controller.Check(ctx, p); err != nil {
 		return err
 	}

@@ -69,7 +69,8 @@ func (s *Service) connect(ctx context.Context, t *session, who access.Principal,
 		if _, err := t.target.addresses(ctx); err != nil {
 			return nil, err
 		}
-		t.id, t.pipe = strings.ToLower(rand.Text()[:idLength]), tunnel.Serve(t.target.dial)
+		t.id = strings.ToLower(rand.Text()[:idLength])
+		t.pipe = tunnel.Serve(t.target.dial)
 		return nil, nil
 	}
 
@@ -83,7 +84,8 @@ func (s *Service) connect(ctx context.Context, t *session, who access.Principal,
 		return nil, err
 	}
 	results := controller.ArgumentsOf(answer.Results)
-	t.id, t.length = results.Text("session", ""), min(t.length, results["lasts"].Duration())
+	t.id = results.Text("session", "")
+	t.length = min(t.length, results["lasts"].Duration())
 	if len(t.id) != idLength || model.CheckSegment(t.id) != nil {
 		return nil, model.Errorf(model.KindInvalid, "the site has answered with an invalid session")
 	}

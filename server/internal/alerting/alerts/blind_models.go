@@ -151,7 +151,8 @@ func (e *engine) setSources(result *modelResult, sources []series.ModelSource) {
 	result.sources = make(map[model.Address]*modelSource, len(sources))
 	for _, source := range sources {
 		if entry := cmp.Or(known[source.Address], &modelSource{}); !isReachability(source.Address) {
-			entry.ModelSource, entry.Pushed = source, e.blind.IsPushed(source.Address)
+			entry.ModelSource = source
+			entry.Pushed = e.blind.IsPushed(source.Address)
 			result.sources[source.Address] = entry
 		}
 	}

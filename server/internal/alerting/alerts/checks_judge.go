@@ -288,7 +288,8 @@ func (in *instance) basis() string {
 
 // limit returns the condition that raises the alert, as text for display.
 func (in *instance) limit() string {
-	operators, threshold := map[bool]string{false: ">= ", true: "<= "}, in.threshold()
+	operators := map[bool]string{false: ">= ", true: "<= "}
+	threshold := in.threshold()
 	switch c := in.check; {
 	case threshold == "":
 		return in.def.limit // which is empty for a check

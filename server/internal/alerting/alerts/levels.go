@@ -145,7 +145,8 @@ func (e *engine) grade(in *instance, verdict lifecycle.Verdict, measure float64)
 // threshold returns the threshold of the alert's current level, or "" if there is none or the value
 // has not reached it.
 func (in *instance) threshold() string {
-	l, level := in.def.levels, max(in.alertLevel(), rule.Warning)
+	l := in.def.levels
+	level := max(in.alertLevel(), rule.Warning)
 	if c := in.check; c != nil {
 		limits, _, _ := c.Limits(&c.reading)
 		if c.Severity != 0 {

@@ -128,7 +128,8 @@ func (s *Service) apply(c *tree.Context) {
 			s.cfg.Log.Error("an override cannot be used", "path", c.Path, "error", err)
 		}
 	case s.cfg.IsDevice(c.Schema.Kind) && Beside(c.Path, controller.DevicesPath).Contains(c.Path):
-		d, disabled := s.devices[c.Path], !c.SettingNamed(devices.SettingEnabled).Bool()
+		d := s.devices[c.Path]
+		disabled := !c.SettingNamed(devices.SettingEnabled).Bool()
 		if d == nil || d.id != c.ID {
 			delete(s.awaited, d)
 			d = &device{id: c.ID, path: c.Path, disabled: disabled}

@@ -66,7 +66,9 @@ func (l *lane) recordResult(answer string, refused *failure, now time.Time) {
 			l.problem = answer
 		}
 	case refused.Permanent:
-		l.failures, l.problem, l.undeliveredRetryAt = 0, refused.Text, now.Add(undeliveredRetry)
+		l.failures = 0
+		l.problem = refused.Text
+		l.undeliveredRetryAt = now.Add(undeliveredRetry)
 	default:
 		l.failures, l.problem = l.failures+1, refused.Text
 		l.notBefore = now.Add(max(refused.RetryAfter, backoff.Policy{First: firstBackoff, Max: maxBackoff}.Delay(l.failures)))
@@ -178,7 +180,8 @@ func (q *queue) postponed(l *lane, sent *delivery, reason string, now time.Time)
 	}
 	for i, d := range parts {
 		d.Attempts++
-		d.Outcome, d.Detail = outcomeRetrying, l.describe(reason)
+		d.Outcome = outcomeRetrying
+		d.Detail = l.describe(reason)
 		d.Updated, d.NotBefore = now.UTC(), l.notBefore
 		if i == 0 || d.Attempts == 1 {
 			q.journal[d.key] = marshal(d)

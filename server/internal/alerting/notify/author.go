@@ -96,7 +96,8 @@ func (d *dispatcher) reauthorize(ctx context.Context, now time.Time) {
 		}
 		for id, a := range d.open {
 			known := r.tracker.Entry(id)
-			taken, allowed := known != nil && !known.Closed, d.visibilityOf(r.route, a) != alertHidden
+			taken := known != nil && !known.Closed
+			allowed := d.visibilityOf(r.route, a) != alertHidden
 			nowHidden := taken && !allowed
 			nowVisible := !taken && allowed && a.Active
 			if nowHidden || nowVisible {

@@ -209,7 +209,8 @@ func (l *lane) merge(threads []thread, latestOnly bool) *delivery {
 			d.size += len(marshal(&a))
 		}
 		for _, m := range t {
-			d.covers[m.alert.ID], parts = m.order(), append(parts, m.alert.ID, m.ID)
+			d.covers[m.alert.ID] = m.order()
+			parts = append(parts, m.alert.ID, m.ID)
 			if m.Time.After(d.Time) {
 				d.Time = m.Time
 			}

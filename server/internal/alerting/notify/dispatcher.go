@@ -186,7 +186,8 @@ func (d *dispatcher) enqueue(ctx context.Context, r *activeRoute, out []paging.M
 		d.refreshChannelDetail(o.Alerts)
 		next := delivery{Notification: Notification{ID: o.ID, Event: o.Event, Sender: d.cfg.Name, Route: r.route.path, Alerts: o.Alerts, Summary: o.Summary}, Channel: o.Channel}
 		if o.Fallback != "" {
-			next.Fallback, next.FallbackAt = o.Fallback, now.Add(r.route.fallbackAfter)
+			next.Fallback = o.Fallback
+			next.FallbackAt = now.Add(r.route.fallbackAfter)
 		}
 		d.send(next, now)
 		r.notifications++

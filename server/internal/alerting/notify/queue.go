@@ -100,7 +100,8 @@ func (d *delivery) narrowed(keep func(id string) bool) *delivery {
 		}
 	}
 	if n := len(part.Alerts); n > 0 && n < len(d.Alerts) {
-		part.Severity, part.urgency = part.Alerts[0].Severity, part.Alerts[0].Level()
+		part.Severity = part.Alerts[0].Severity
+		part.urgency = part.Alerts[0].Level()
 		part.size = d.size * n / len(d.Alerts)
 	}
 	return &part
@@ -186,7 +187,9 @@ func (q *queue) add(d delivery, now time.Time) {
 		return
 	}
 
-	d.Time, d.Updated, d.Outcome = now.UTC(), now.UTC(), outcomeQueued
+	d.Time = now.UTC()
+	d.Updated = now.UTC()
+	d.Outcome = outcomeQueued
 	for _, part := range l.split(d) {
 		for i := range part.Alerts {
 			if a := &part.Alerts[i]; a.Current != "" && a.CurrentAt.IsZero() {
@@ -246,7 +249,9 @@ func (q *queue) finish(l *lane, d *delivery, outcome, detail string, now time.Ti
 		q.fallBack(l, d, now)
 	}
 	q.remove(l, d)
-	d.Outcome, d.Detail, d.Updated = outcome, l.describe(detail), now.UTC()
+	d.Outcome = outcome
+	d.Detail = l.describe(detail)
+	d.Updated = now.UTC()
 	q.report(d)
 
 	d.Alerts = nil
@@ -295,6 +300,7 @@ func (q *queue) restore(key string, d *delivery, size int) {
 	d.key, d.size = key, size
 	l.append(d)
 	if d.Attempts > 0 && d.NotBefore.After(l.notBefore) {
-		l.notBefore, l.problem = d.NotBefore, cmp.Or(l.problem, d.Detail)
+		l.notBefore = d.NotBefore
+		l.problem = cmp.Or(l.problem, d.Detail)
 	}
 }

@@ -103,19 +103,23 @@ func (d *dispatcher) reconcileChannel(ctx context.Context, c *tree.Context) {
 	if was := d.channels[path]; was != nil && was.context.Change == c.Change {
 		return
 	}
-	b, l := &boundContext{context: *c}, d.queue.claim(path, d.tenantOf(path))
+	b := &boundContext{context: *c}
+	l := d.queue.claim(path, d.tenantOf(path))
 	d.channels[path] = b
 	d.queue.retryNow(l) // the change may be the repair
 
 	var err error
-	b.remote, b.reviewed = runas.LinkOf(c.SettingNamed) != "", d.cfg.Router.Decider()
+	b.remote = runas.LinkOf(c.SettingNamed) != ""
+	b.reviewed = d.cfg.Router.Decider()
 	b.reader, err = d.readerOf(c)
 	if err == nil { // a read that a stop interrupts would make the channel unusable, and fail its queue
 		l.channel, err = d.channelOf(context.WithoutCancel(ctx), c)
 	}
 	switch stopped := b.remote && b.reader == nil; {
 	case err != nil && (!stopped || c.SettingNamed(settingEnabled).Bool()):
-		l.channel, l.unusable, b.problem = nil, err.Error(), err.Error()
+		l.channel = nil
+		l.unusable = err.Error()
+		b.problem = err.Error()
 		b.reader = nil
 	case stopped, !l.channel.enabled:
 		l.channel, l.unusable = nil, "the channel is disabled"

@@ -57,7 +57,8 @@ func (d *dispatcher) standingOf(r *activeRoute, id string, now time.Time) (s exp
 	}
 
 	if g, kept := r.tracker.GatheringOf(id); kept {
-		s.State, s.Grounds = explanation.StatePending, paging.Grounds{Reason: g.Reason}
+		s.State = explanation.StatePending
+		s.Grounds = paging.Grounds{Reason: g.Reason}
 		s.Expect(eventDigest, g.Due, g.Channels...)
 	}
 	d.addWaiting(&s, r.route.path, id)

@@ -71,7 +71,9 @@ func write(w http.ResponseWriter, data any, err error) {
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	out.Status, out.Data = "success", data
 	if err != nil {
-		out.Status, out.ErrorType, out.Error = "error", "bad_data", err.Error()
+		out.Status = "error"
+		out.ErrorType = "bad_data"
+		out.Error = err.Error()
 		w.WriteHeader(http.StatusBadRequest)
 	}
 	_ = json.NewEncoder(w).Encode(out) // the client has gone
@@ -123,9 +125,11 @@ func groupsOf(rules []series.Status, form url.Values) (any, error) {
 		g := byPlace[[2]string{file, name}]
 		if g == nil {
 			g = &group{Name: name, File: file, Interval: r.Every.Seconds()}
-			byPlace[[2]string{file, name}], groups = g, append(groups, g)
+			byPlace[[2]string{file, name}] = g
+			groups = append(groups, g)
 		}
-		g.Rules, g.Took = append(g.Rules, ruleOf(r, form.Get("exclude_alerts") != "true")), g.Took+r.Took.Seconds()
+		g.Rules = append(g.Rules, ruleOf(r, form.Get("exclude_alerts") != "true"))
+		g.Took += r.Took.Seconds()
 		if r.Time.After(g.Last) {
 			g.Last = r.Time.UTC()
 		}

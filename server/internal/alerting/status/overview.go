@@ -69,7 +69,8 @@ func (o *overview) siteOf(via []string, path model.Path) *site {
 // add counts a context for its site and the total, and lists it if it is a problem.
 func (o *overview) add(c *tree.Context, s *tree.Summary, r role, l level) {
 	if o.site == nil || !slices.Equal(o.route, c.Route) {
-		o.route, o.site = c.Route, o.siteOf(c.Route.Names(), c.Path)
+		o.route = c.Route
+		o.site = o.siteOf(c.Route.Names(), c.Path)
 	}
 	current := o.site
 	for !current.path.Contains(c.Path) {

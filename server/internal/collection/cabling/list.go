@@ -99,7 +99,8 @@ func (t *Topology) locate(v *viewer, s *site) {
 	for at := s.root; ; at = at.Parent() {
 		path, _ := at.Join(controller.SystemPath)
 		if c, exists := t.Tree.Lookup(path); exists && c.Schema.Kind == controller.KindNode && len(c.Route) == s.hops {
-			s.root, s.attachment = at, v.text(&c, variableAttachment)
+			s.root = at
+			s.attachment = v.text(&c, variableAttachment)
 			return
 		}
 		if at.IsRoot() {

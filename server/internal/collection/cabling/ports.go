@@ -69,7 +69,10 @@ func (r reader) rates(port *tree.Context, samples []model.Sample) traffic {
 	if in.IsNone() && out.IsNone() {
 		return t
 	}
-	t.in, t.out, t.inPercent, t.outPercent = in, out, read(2, 1), read(3, 1)
+	t.in = in
+	t.out = out
+	t.inPercent = read(2, 1)
+	t.outPercent = read(3, 1)
 	t.quality = trafficStale
 	if current {
 		t.quality = trafficGood

@@ -92,7 +92,11 @@ func (t *Topology) syncDevices() (changed bool) {
 		}
 		d := *k.device
 		readSettings(&d, &c)
-		k.context, k.device, k.scope, k.reread, changed = c, &d, model.Root, 0, true
+		k.context = c
+		k.device = &d
+		k.scope = model.Root
+		k.reread = 0
+		changed = true
 		if tenant, inside := isolation.Above(t.Tree, c.Path); inside {
 			k.scope = tenant.Path
 		}
@@ -132,7 +136,9 @@ func (k *trackedDevice) readPoll(r reader, now model.Time) bool {
 
 // update makes a new snapshot.
 func (t *Topology) update() {
-	r, now, before := reader{tree: t.Tree}, model.TimeOf(t.Now()), t.latest.Load()
+	r := reader{tree: t.Tree}
+	now := model.TimeOf(t.Now())
+	before := t.latest.Load()
 	changed := t.syncDevices()
 	for _, k := range t.known {
 		changed = k.device.Agent && k.readPoll(r, now) || changed
@@ -217,7 +223,9 @@ func (t *Topology) dropGoneCables(s *snapshot, r reader) (changed bool) {
 		}
 		if len(kept) < len(k.device.Sightings) {
 			d := *k.device
-			d.Sightings, k.device, changed = kept, &d, true
+			d.Sightings = kept
+			k.device = &d
+			changed = true
 		}
 	}
 	return changed

@@ -42,7 +42,8 @@ var testFunction = model.Function{
 
 // test polls a device that the caller could create.
 func (k *folderController) test(ctx context.Context, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
-	h, kind := k.hub, devices.Argument(arguments, "kind").Text()
+	h := k.hub
+	kind := devices.Argument(arguments, "kind").Text()
 	if !slices.Contains(testable, kind) || !h.kinds[kind] {
 		return nil, &model.Error{
 			Kind: model.KindUnsupported, Detail: "only these kinds can be tested before they are created: " + strings.Join(testable, ", "),

@@ -202,7 +202,8 @@ func (r *round) execute(ctx context.Context, t promtargets.Target, q router.Requ
 		err = earlier.err
 	}
 	if err == nil && ctx.Err() == nil {
-		q.Manager, q.Relied = r.id, []store.Condition{{Target: store.ByID(r.id), Revision: r.version}}
+		q.Manager = r.id
+		q.Relied = []store.Condition{{Target: store.ByID(r.id), Revision: r.version}}
 		_, err = r.Router.Execute(ctx, r.author, q)
 		switch kind := model.KindOf(err); {
 		case err == nil:

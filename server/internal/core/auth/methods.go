@@ -39,7 +39,8 @@ func (a *Auth) listMethods(ctx context.Context, by access.Principal, _ controlle
 	if err != nil {
 		return nil, err
 	}
-	table, decider := &model.Table{Columns: methodColumns}, a.Policies.Decider()
+	table := &model.Table{Columns: methodColumns}
+	decider := a.Policies.Decider()
 	for _, user := range controller.DirectlyBelow(a.Policies.Tree, controller.UsersPath) {
 		if user.Schema.Kind != controller.KindUser || !controller.Sees(decider, by, &user) {
 			continue

@@ -62,7 +62,8 @@ func (m *Move) Edit(form Form, value model.Value) Edit {
 		if m.Extends && form.list {
 			rewritten = m.extend(form, rewritten, &e)
 		}
-		before, after = append(before, form.selectors(text)...), append(after, form.selectors(rewritten)...)
+		before = append(before, form.selectors(text)...)
+		after = append(after, form.selectors(rewritten)...)
 		return rewritten
 	})
 

@@ -167,7 +167,10 @@ func (q *Request) locateEdit(e *model.Error) {
 		}
 	}
 	if e.Edit < 1 || e.Edit > len(q.Edits) {
-		e.Op, e.Path, e.Name, e.Edit = q.Op.String(), model.Root, "", 0
+		e.Op = q.Op.String()
+		e.Path = model.Root
+		e.Name = ""
+		e.Edit = 0
 		return
 	}
 	edit := &q.Edits[e.Edit-1]

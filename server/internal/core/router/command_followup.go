@@ -104,7 +104,8 @@ func (r *Router) runFollowUps(ctx context.Context) error {
 func (r *Router) fetchFinal(ctx context.Context, f *followUp) *modelv1.CommandReport {
 	ctx, cancel := context.WithTimeout(ctx, followUpFor)
 	defer cancel()
-	f.q.Look, f.q.Until = true, model.TimeOf(r.Now().Add(followUpFor))
+	f.q.Look = true
+	f.q.Until = model.TimeOf(r.Now().Add(followUpFor))
 	for lookup := 1; lookupBackoff.Wait(ctx, lookup); lookup++ {
 		attempt, stop := context.WithTimeout(ctx, AttemptTime)
 		answer, _ := r.Forward.Forward(attempt, f.who, f.q) // after an error it asks again

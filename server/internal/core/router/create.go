@@ -79,7 +79,8 @@ func (r *Router) proposeCreate(ctx context.Context, who access.Principal, q *Req
 	}
 
 	p := r.proposal(who, controller.OpCreate, q.Path)
-	p.Schema, p.Settings = kind.Schema, slices.Clone(q.Arguments)
+	p.Schema = kind.Schema
+	p.Settings = slices.Clone(q.Arguments)
 	if err := isolation.Admit(p); err != nil {
 		return nil, err
 	}

@@ -86,7 +86,9 @@ func toEdit(wire *linkv1.Edit, root model.Path, inward func(model.Value) model.V
 	switch operation := wire.GetOperation().(type) {
 	case *linkv1.Edit_Create:
 		label := operation.Create.GetLabel()
-		e.Op, e.Kind, e.Label = controller.OpCreate, operation.Create.GetKind(), &label
+		e.Op = controller.OpCreate
+		e.Kind = operation.Create.GetKind()
+		e.Label = &label
 		if err := model.CheckName(e.Kind); err != nil {
 			return e, err
 		}
@@ -101,7 +103,8 @@ func toEdit(wire *linkv1.Edit, root model.Path, inward func(model.Value) model.V
 		e.Location = &location
 		err = e.changes(operation.Locate.GetChange())
 	case *linkv1.Edit_Move:
-		e.Op, e.Expected = controller.OpMove, proto.ToPosition(operation.Move.GetExpected())
+		e.Op = controller.OpMove
+		e.Expected = proto.ToPosition(operation.Move.GetExpected())
 		e.Rights = operation.Move.GetRights()
 		if e.To, err = model.ParsePath(operation.Move.GetTo()); err == nil {
 			e.To, err = root.Join(e.To)
@@ -130,7 +133,8 @@ func untagged(tag *linkv1.TagOperation) *linkv1.Edit {
 
 // changes fills in the edit from a peer's change operation.
 func (e *Edit) changes(wire *linkv1.ChangeOperation) (err error) {
-	e.Op, e.Expected = controller.OpSet, proto.ToPosition(wire.GetExpected())
+	e.Op = controller.OpSet
+	e.Expected = proto.ToPosition(wire.GetExpected())
 	if wire != nil {
 		e.Label = wire.Label
 	}

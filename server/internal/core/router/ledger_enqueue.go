@@ -130,7 +130,10 @@ func (l *requestQueue) decodeRequest(ctx context.Context, row *store.Ledger) (Re
 	if err == nil && wire.GetTarget() != nil {
 		err = l.checkSameTarget(&q, wire.GetTarget())
 	}
-	q.ID, q.Until, q.Owner, q.Attempt = row.ID, row.Until, row.Owner, row.Attempts
+	q.ID = row.ID
+	q.Until = row.Until
+	q.Owner = row.Owner
+	q.Attempt = row.Attempts
 	return q, err
 }
 
@@ -203,7 +206,8 @@ func (l *requestQueue) Outcome(ctx context.Context, k *Kept) (Response, error) {
 	if err := proto.Unmarshal(plain, &wire); err != nil {
 		return response, err
 	}
-	response.Revision, response.Command = proto.ToPosition(wire.GetRevision()), wire.GetCommand()
+	response.Revision = proto.ToPosition(wire.GetRevision())
+	response.Command = wire.GetCommand()
 	if response.ID, err = ToCreated(wire.GetCreated()); err != nil {
 		return response, err
 	}
@@ -259,7 +263,8 @@ func (l *requestQueue) Cancel(ctx context.Context, who access.Principal, id stor
 	}
 
 	row := k.Ledger
-	row.Fate, row.Since = model.FateFailed, model.TimeOf(l.now())
+	row.Fate = model.FateFailed
+	row.Since = model.TimeOf(l.now())
 	row.Problem = problemBytes(&model.Error{Kind: model.KindCanceled, Detail: "cancelled by " + who.Chain.String() + ", and not done"})
 	return l.Put(ctx, row, l.endRows(&row)...)
 }
@@ -276,7 +281,8 @@ func (l *requestQueue) Abandon(ctx context.Context, point model.Path) (err error
 
 		row := k.Ledger
 		problem := &model.Error{Kind: model.KindCanceled, Detail: "its site was retired, and it was not done"}
-		row.Fate, row.Since = model.FateFailed, model.TimeOf(l.now())
+		row.Fate = model.FateFailed
+		row.Since = model.TimeOf(l.now())
 		if k.Doubt || k.Fate != model.FatePending {
 			row.Fate = model.FateUnknown
 			problem = &model.Error{Kind: model.KindUnknownFate, Detail: "its site was retired before it answered"}

@@ -108,7 +108,8 @@ func (l *requestQueue) outcomeOfUnstarted(ctx context.Context, row *store.Ledger
 		return model.FateUnknown
 	}
 	if row.Link != "" {
-		row.Fate, row.Problem = model.FateFailed, problemBytes(err)
+		row.Fate = model.FateFailed
+		row.Problem = problemBytes(err)
 		if problem := l.Put(ctx, *row); problem != nil {
 			l.log.Warn("the refusal of a request could not be stored", "request", IDText(row.ID), "error", problem)
 		}

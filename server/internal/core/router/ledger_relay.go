@@ -84,7 +84,9 @@ func (l *requestQueue) recordRelayed(ctx context.Context, row store.Ledger, atte
 		return
 	}
 
-	row.Fate, row.Since, row.Problem = fate, model.TimeOf(l.now()), nil
+	row.Fate = fate
+	row.Since = model.TimeOf(l.now())
+	row.Problem = nil
 	if fate.Ended() && fate != model.FateDone {
 		row.Problem = problemBytes(attempt.err)
 	}

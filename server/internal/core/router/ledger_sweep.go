@@ -30,7 +30,9 @@ func (l *requestQueue) Sweep(ctx context.Context) {
 		if row.Fate == model.FatePending || known.repeatable {
 			fate = model.FateExpired
 		}
-		row.Fate, row.Since, row.Problem = fate, now, problemBytes(endError(fate))
+		row.Fate = fate
+		row.Since = now
+		row.Problem = problemBytes(endError(fate))
 		if known.succeeded() {
 			row.Fate, row.Problem = model.FateDone, nil
 		}

@@ -173,7 +173,10 @@ func (r *Router) locate(e *model.Error, q *Request) {
 		}
 		q.locateEdit(e)
 	} else {
-		e.Op, e.Path, e.Edit, e.Also = q.Op.String(), q.Path, 0, nil
+		e.Op = q.Op.String()
+		e.Path = q.Path
+		e.Edit = 0
+		e.Also = nil
 		if q.Op != controller.OpCreate { // keep the name in a create error, since it may identify a setting
 			e.Name = q.Name
 		}

@@ -88,7 +88,9 @@ func (r *Router) SetSetting(ctx context.Context, who access.Principal, q *Reques
 // proposeSet validates new settings of a local context. Rights and types have been checked.
 func (r *Router) proposeSet(ctx context.Context, who access.Principal, c *tree.Context, settings []model.Argument) (*controller.Proposal, error) {
 	p := r.proposal(who, controller.OpSet, c.Path)
-	p.At, p.Schema, p.Settings = c, c.Schema, slices.Clone(settings)
+	p.At = c
+	p.Schema = c.Schema
+	p.Settings = slices.Clone(settings)
 	if err := isolation.Admit(p); err != nil {
 		return nil, err
 	}

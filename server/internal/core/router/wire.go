@@ -84,7 +84,8 @@ func ReadRequest(wire *linkv1.ExecuteRequest, root model.Path, inward func(model
 
 	switch operation := cmp.Or(wire.GetRestricted(), wire).GetOperation().(type) {
 	case *linkv1.ExecuteRequest_Set:
-		q.Op, q.Name = controller.OpSet, operation.Set.GetName()
+		q.Op = controller.OpSet
+		q.Name = operation.Set.GetName()
 		q.Expected = proto.ToPosition(operation.Set.GetExpected())
 		if q.Value, err = proto.ToValue(operation.Set.GetValue()); err != nil {
 			return q, err
@@ -92,7 +93,8 @@ func ReadRequest(wire *linkv1.ExecuteRequest, root model.Path, inward func(model
 		q.Value = inward(q.Value)
 		return q, model.CheckName(q.Name)
 	case *linkv1.ExecuteRequest_Call:
-		q.Op, q.Name = controller.OpCall, operation.Call.GetFunction()
+		q.Op = controller.OpCall
+		q.Name = operation.Call.GetFunction()
 		if q.Arguments, err = proto.ToArguments(operation.Call.GetArguments()); err != nil {
 			return q, err
 		}
@@ -100,18 +102,21 @@ func ReadRequest(wire *linkv1.ExecuteRequest, root model.Path, inward func(model
 		return q, model.CheckName(q.Name)
 	case *linkv1.ExecuteRequest_Create:
 		q.Op = controller.OpCreate
-		q.Kind, q.Label = operation.Create.GetKind(), operation.Create.GetLabel()
+		q.Kind = operation.Create.GetKind()
+		q.Label = operation.Create.GetLabel()
 		if q.Arguments, err = proto.ToArguments(operation.Create.GetSettings()); err != nil {
 			return q, err
 		}
 		q.Arguments = RelocateAll(q.Arguments, inward)
 		return q, model.CheckName(q.Kind)
 	case *linkv1.ExecuteRequest_Remove:
-		q.Op, q.Below = controller.OpRemove, operation.Remove.GetBelow()
+		q.Op = controller.OpRemove
+		q.Below = operation.Remove.GetBelow()
 		q.Expected = proto.ToPosition(operation.Remove.GetExpected())
 		return q, nil
 	case *linkv1.ExecuteRequest_Apply:
-		q.Op, q.DryRun = controller.OpApply, operation.Apply.GetDryRun()
+		q.Op = controller.OpApply
+		q.DryRun = operation.Apply.GetDryRun()
 		q.Document = wire.GetDocument()
 		if len(q.Document) > MostDocument {
 			return q, LongDocument()

@@ -134,7 +134,9 @@ func (p *processors) compile(proc *processorState, c *tree.Context) {
 		proc.ready, err = processing.New(spec, p.names.nameOf)
 	}
 	if err != nil { // for example, settings that another version accepted
-		proc.state, proc.detail, proc.ready = ruleFailed, err.Error(), nil
+		proc.state = ruleFailed
+		proc.detail = err.Error()
+		proc.ready = nil
 	}
 }
 
@@ -183,7 +185,8 @@ func (p *processors) buildChain() {
 func (p *processors) checkAndPublish() {
 	for _, proc := range p.states {
 		if proc.ready != nil {
-			proc.applied, proc.unread = proc.ready.Applied.Load(), proc.ready.Unread.Load()
+			proc.applied = proc.ready.Applied.Load()
+			proc.unread = proc.ready.Unread.Load()
 			if why := proc.usage.check(uint64(proc.ready.Tried.Load()), time.Duration(proc.ready.Took.Load())); why != "" {
 				p.log.Warn("a processor was stopped", "processor", proc.path, "why", why)
 				proc.state = RuleStopped

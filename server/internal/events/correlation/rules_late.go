@@ -97,7 +97,8 @@ func (r *RuleRunner) isDue(now model.Time, rule *ruleState, missed rules.Span) b
 
 // endReview handles a finished review.
 func (r *RuleRunner) endReview(review lateReview) {
-	r.reviewing, r.nextReviewAt = false, model.TimeOf(r.Now().Add(reviewPauseFactor*review.took))
+	r.reviewing = false
+	r.nextReviewAt = model.TimeOf(r.Now().Add(reviewPauseFactor * review.took))
 	if rule := r.Rules[review.rule.ID]; rule != nil && review.again > 0 { // repeat slow reviews less often
 		rule.reviewed = review.missed
 		rule.reviewAgainAt = max(review.again, review.over+model.Time(repeatPauseFactor*review.took))

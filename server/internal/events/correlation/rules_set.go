@@ -119,7 +119,10 @@ func (r *RuleRunner) stopOverLimit() {
 		}
 		counts, _ := r.Engine.Counts(id)
 		if why := cmp.Or(r.Engine.Stopped(id), state.usage.check(counts.Tries, counts.Took)); why != "" {
-			state.State, state.Detail, state.counts, stopped = RuleStopped, why, counts, true
+			state.State = RuleStopped
+			state.Detail = why
+			state.counts = counts
+			stopped = true
 			r.log.Warn("a rule was stopped", "rule", r.tree.ByID(id), "why", why)
 		}
 	}

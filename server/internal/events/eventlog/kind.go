@@ -102,7 +102,8 @@ func (eventLogs) Check(_ context.Context, p *controller.Proposal) error {
 
 // Call runs a function of a log.
 func (c eventLogs) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
-	log, key := c.logs[model.LogEvent], controller.ArgumentsOf(arguments)["key"].Int64()
+	log := c.logs[model.LogEvent]
+	key := controller.ArgumentsOf(arguments)["key"].Int64()
 	if at.Path == controller.AlertsPath {
 		log = c.logs[model.LogAlert]
 	}

@@ -33,7 +33,10 @@ func NodesBelow(in *tree.Tree) map[model.NodeID]*NodeBelow {
 					found[hop.Node] = n
 				}
 				if n.Route == nil || i+1 < len(n.Route) {
-					n.Route, n.Path, n.Mount, n.Link = at.Route[:i+1], at.Path, path, link
+					n.Route = at.Route[:i+1]
+					n.Path = at.Path
+					n.Mount = path
+					n.Link = link
 				}
 				n.Contexts++
 			}

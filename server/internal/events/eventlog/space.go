@@ -47,7 +47,8 @@ func (e *Log) reportDiskSpace(ctx context.Context, wasRefused bool) (refused boo
 	}
 	alert := model.Event{Time: model.TimeOf(e.Now()), Name: EventState, Severity: model.SeverityNotice, Message: "events are accepted again: the disk has free space"}
 	if problem != nil {
-		alert.Severity, alert.Message = model.SeverityCritical, "events are refused: "+problem.Error()
+		alert.Severity = model.SeverityCritical
+		alert.Message = "events are refused: " + problem.Error()
 	}
 	c, _ := e.tree.Lookup(e.Path())
 	if _, err := e.alerts.Add(ctx, c.ID, []model.Event{alert}, nil); err != nil {

@@ -88,7 +88,8 @@ func (l *leftover) Count(ctx context.Context, all *Tally) (scanned bool, err err
 			return 0
 		}})
 		found.merge(&p.Tally)
-		scanned, err = scanned || p.Looked, errors.Join(err, p.Err)
+		scanned = scanned || p.Looked
+		err = errors.Join(err, p.Err)
 	}
 	if err != nil {
 		return false, err

@@ -34,7 +34,8 @@ func (m *Mount) count(ctx context.Context, c *Census) (p CountedPart) {
 		m.Outcome, m.Nodes = outcomeOfSearch(err), nil
 		return p
 	}
-	p.Cut, p.least = answer.GetCut(), model.Severity(min(answer.GetLeast(), math.MaxUint8))
+	p.Cut = answer.GetCut()
+	p.least = model.Severity(min(answer.GetLeast(), math.MaxUint8))
 	for class, count := range counts {
 		p.add(class, min(count, maxPerClass))
 	}

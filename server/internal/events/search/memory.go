@@ -68,7 +68,8 @@ func (r *memoryBudget) truncate(a *branchAnswer) bool {
 	}
 	for i := range a.Events {
 		if fits := r.add(int64(eventOverhead + a.Events[i].Size())); !fits && i > 0 {
-			a.Events, a.through = slices.Clone(a.Events[:i]), a.Events[i-1].Place()
+			a.through = a.Events[i-1].Place()
+			a.Events = slices.Clone(a.Events[:i])
 			return true
 		}
 	}

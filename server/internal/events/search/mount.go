@@ -82,7 +82,8 @@ func (m *Mount) Ask(ctx context.Context, after model.EventPlace, limit int) (a b
 			a.Events = append(a.Events, *e)
 		}
 	}
-	a.nodes, a.more = toSearchedNodes(answer.GetNodes()), answer.GetMoreMissing()
+	a.nodes = toSearchedNodes(answer.GetNodes())
+	a.more = answer.GetMoreMissing()
 	return a
 }
 

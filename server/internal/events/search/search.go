@@ -206,7 +206,8 @@ func (b *branch) next(ctx context.Context, after model.EventPlace, limit int) {
 		return
 	}
 	b.stuck = b.budget.truncate(&a)
-	b.Events, b.through = append(b.Events, a.Events...), a.through
+	b.Events = append(b.Events, a.Events...)
+	b.through = a.through
 	if first {
 		b.outcome = SearchAnswered
 		b.nodes = a.nodes

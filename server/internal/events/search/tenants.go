@@ -27,7 +27,9 @@ func (s *Query) isForeignTo(point model.Path) bool {
 func (m *Mount) withholdTerms(q *linkv1.SearchRequest) (wider bool) {
 	q.Principal = &linkv1.Principal{Person: "search", Node: m.search.Node.Name}
 	wider = q.GetText() != ""
-	q.Text, q.Anywhere, q.Called = "", false, model.Root.String()
+	q.Text = ""
+	q.Anywhere = false
+	q.Called = model.Root.String()
 	for _, term := range []*string{&q.Where, &q.Source, &q.Name} {
 		if !neutralTerms.MatchString(*term) {
 			*term, wider = "", true

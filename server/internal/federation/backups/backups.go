@@ -269,16 +269,19 @@ func (b *Backups) Values() map[string]model.Value {
 		VariableBackupTime: none, variableBackupSize: none, variableRestored: none, variableRestoredBackup: none,
 	}
 	if b.progress != "" {
-		values[VariableBackupState], values[VariableBackupDetail] = model.String(backupMaking), model.String(b.progress)
+		values[VariableBackupState] = model.String(backupMaking)
+		values[VariableBackupDetail] = model.String(b.progress)
 	}
 	if !b.last.IsZero() {
-		values[VariableBackupTime], values[variableBackupSize] = model.Instant(model.TimeOf(b.last)), model.Int64(b.size)
+		values[VariableBackupTime] = model.Instant(model.TimeOf(b.last))
+		values[variableBackupSize] = model.Int64(b.size)
 	}
 	recipient, _ := backup.Recipient(b.Config.Dir) // a damaged file is reported by the next backup
 	values[VariableRecipient] = model.String(recipient)
 	if restores := b.Config.Store.Restores(); len(restores) > 0 {
 		newest := restores[len(restores)-1]
-		values[variableRestored], values[variableRestoredBackup] = model.Instant(newest.Time), model.Instant(newest.Backup)
+		values[variableRestored] = model.Instant(newest.Time)
+		values[variableRestoredBackup] = model.Instant(newest.Backup)
 	}
 	return values
 }

@@ -128,7 +128,8 @@ func noFiles(string) ([]byte, error) {
 // plaintext of its secrets setting.
 func newAssignment(t controller.View, d *access.Decider, path model.Path, get func(string) model.Value, secrets string) (*assignment, error) {
 	a := &assignment{path: path, enforce: get(settingEnforce).Bool(), enabled: get(settingEnabled).Bool()}
-	a.staged, a.renewed = get(settingStaged).Bool(), renewedIn(get)
+	a.staged = get(settingStaged).Bool()
+	a.renewed = renewedIn(get)
 	var err error
 	if a.Selection, err = NewSelection(get(settingSites).Text(), get(settingTags).Text()); err != nil {
 		return nil, err
@@ -192,7 +193,8 @@ func (a *assignment) addProfiles(t controller.View, d *access.Decider, names []s
 			return invalid.Setting(settingProfiles, "store it with banyan fleet assign --device-profile FILE", "there is no profile %.80q below %s", name, storedprofiles.Folder)
 		}
 		values := map[string]model.Value{storedprofiles.SettingSource: c.SettingNamed(storedprofiles.SettingSource)}
-		state.Contexts[path], file.paths = &settings.Context{Path: path, Kind: kind, Values: values}, append(file.paths, path)
+		state.Contexts[path] = &settings.Context{Path: path, Kind: kind, Values: values}
+		file.paths = append(file.paths, path)
 	}
 	file.text = settings.Write(state, model.Root)
 	a.files = append(a.files, file)

@@ -182,7 +182,8 @@ func (f *Fleet) planSite(a *assignment, s *site, contexts map[model.Path]tree.Co
 			edit.Path, _ = outward(e.Path)
 			shown := change{entity: access.Entity{Path: edit.Path, Kind: e.Kind}, text: fmt.Sprintf("@@ %s %s @@\n", e.Op, e.Path)}
 			if e.Op == settings.Change {
-				edit.Op, shown.entity.Kind = controller.OpSet, contexts[e.Path].Schema.Kind
+				edit.Op = controller.OpSet
+				shown.entity.Kind = contexts[e.Path].Schema.Kind
 			}
 			for _, line := range e.Lines() {
 				shown.text += string(line.Sign) + line.Text + "\n"

@@ -227,7 +227,8 @@ func (f *Fleet) removeBatch(ctx context.Context, rows []*pruneRow, who access.Pr
 		for _, refused := range append([]*model.Error{refusal}, refusal.Also...) {
 			if refused.Edit >= 1 && refused.Edit <= len(rows) {
 				cause := model.Error{Kind: refused.Kind, Detail: refused.Code.Plain(refused.Detail), Err: refused.Err}
-				rows[refused.Edit-1].outcome, rows[refused.Edit-1].detail = pruneFailed, cause.Error()
+				rows[refused.Edit-1].outcome = pruneFailed
+				rows[refused.Edit-1].detail = cause.Error()
 			}
 		}
 		return

@@ -209,7 +209,8 @@ func (r *reconciler) collect(records map[string]string) {
 		} else if p.lastErr == nil {
 			records[t.key()] = p.version
 		}
-		p.running, p.notBefore = nil, r.cfg.Now().Add(backoff.Policy{First: firstBackoff, Max: maxBackoff}.Delay(p.tries))
+		p.running = nil
+		p.notBefore = r.cfg.Now().Add(backoff.Policy{First: firstBackoff, Max: maxBackoff}.Delay(p.tries))
 		r.applying--
 	}
 }
@@ -232,7 +233,8 @@ func (r *reconciler) step(ctx context.Context, a *assignment, s *site, held bool
 	t := target{a.id, s.Node}
 	p, o := r.progress[t], &outcome{site: s, plan: &plan{}}
 	finish := func(state, detail string) *outcome {
-		o.state, o.detail = state, controller.Clip(detail, maxDetail)
+		o.state = state
+		o.detail = controller.Clip(detail, maxDetail)
 		return o
 	}
 	managed := r.variable(a.author.Principal, &s.system, variableManaged)
@@ -256,7 +258,9 @@ func (r *reconciler) step(ctx context.Context, a *assignment, s *site, held bool
 	case len(p.plan.batches) == 0 && offline:
 		return finish(stateOffline, "it was in sync when it was last seen")
 	case len(p.plan.batches) == 0:
-		p.tries, p.lastErr, records[t.key()] = 0, nil, a.version
+		p.tries = 0
+		p.lastErr = nil
+		records[t.key()] = a.version
 		return finish(stateInSync, "")
 	case !fresh && !p.plan.onlyTakeovers && !mayCorrectDrift:
 		return finish(stateDrifted, "it was changed after it was applied")

@@ -104,7 +104,9 @@ func (r *reconciler) stepWaiting(
 	o := &outcome{site: t.site, plan: t.progress.next.plan, state: statePending, detail: "it waits for its turn"}
 	switch {
 	case t.planErr != nil:
-		o.plan, o.state, o.detail = &plan{}, stateFailed, t.planErr.Error()
+		o.plan = &plan{}
+		o.state = stateFailed
+		o.detail = t.planErr.Error()
 	case !t.Online:
 		o.detail = "the site is offline"
 	}
@@ -181,7 +183,8 @@ type resumption struct {
 }
 
 func (r *reconciler) resume(ctx context.Context, id model.ContextID) error {
-	a, st := r.loaded[id].assignment, r.stagings[id.String()]
+	a := r.loaded[id].assignment
+	st := r.stagings[id.String()]
 	if a == nil || st == nil || !st.Rollout.Held() {
 		return model.Errorf(model.KindConflict, "there is no roll-out that has stopped or paused")
 	}

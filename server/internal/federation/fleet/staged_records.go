@@ -142,7 +142,8 @@ func (r *reconciler) saveStaging(ctx context.Context, a *assignment, st *staging
 func (r *reconciler) storeStaging(ctx context.Context, key string, st *staging) error {
 	// The details of running trials change often, and are asked for again after a restart.
 	stored, progress := *st, *st.Rollout
-	stored.Rollout, progress.Members = &progress, maps.Clone(progress.Members)
+	stored.Rollout = &progress
+	progress.Members = maps.Clone(progress.Members)
 	for id, m := range progress.Members {
 		if m.Verdict == trial.Running {
 			brief := *m
@@ -200,7 +201,8 @@ func (r *reconciler) keepAsGood(ctx context.Context, a *assignment, st *staging)
 // that cannot be used.
 func (r *reconciler) lastGood(a *assignment, st *staging) *assignment {
 	if st.fallback.input != a {
-		st.fallback.input, st.fallback.result = a, r.withVersion(a, st.good)
+		st.fallback.input = a
+		st.fallback.result = r.withVersion(a, st.good)
 	}
 	return st.fallback.result
 }

@@ -170,7 +170,8 @@ func (l *Links) Permission(c *tree.Context, path model.Path, above []consumerPol
 		if above.Nodes < own.Nodes || above.Hops < own.Hops || shorter {
 			by[above.By] = true
 		}
-		sent.Nodes, sent.Hops = min(sent.GetNodes(), uint32(above.Nodes)), min(sent.GetHops(), uint32(above.Hops))
+		sent.Nodes = min(sent.GetNodes(), uint32(above.Nodes))
+		sent.Hops = min(sent.GetHops(), uint32(above.Hops))
 		if shorter {
 			sent.Until = int64(above.Until)
 		}

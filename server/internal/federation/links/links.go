@@ -168,9 +168,11 @@ func (l *Links) configOf(ctx context.Context, c *tree.Context, roots map[model.N
 		return cfg, false
 	}
 	roots[peer] = append(roots[peer], root)
-	cfg.Known, cfg.ServerName = knownEpoch(c), c.SettingNamed(SettingServerName).Bool()
+	cfg.Known = knownEpoch(c)
+	cfg.ServerName = c.SettingNamed(SettingServerName).Bool()
 	cfg.Grace = l.graceAtStart(cfg.Name)
-	cfg.FollowMembers, cfg.Members = c.SettingNamed(SettingFollowMembers).Bool(), controller.SplitList(c.SettingNamed(SettingPeerMembers).Text())
+	cfg.FollowMembers = c.SettingNamed(SettingFollowMembers).Bool()
+	cfg.Members = controller.SplitList(c.SettingNamed(SettingPeerMembers).Text())
 	cfg.Peer = peer
 	cfg.Role = RoleOf(c)
 	cfg.Proxy = l.ProxyOf(ctx, c)

@@ -122,7 +122,8 @@ func (l *Links) Connect(hub peering.HubConfig, hooks Hooks) {
 		hub.Restores = append(hub.Restores, peering.RestoreID(r.ID))
 	}
 	l.hooks, l.Hub = hooks, peering.NewHub(hub)
-	l.Interests, l.traffic = newInterests(l), newDailyTraffic(l.Hub.Carried)
+	l.Interests = newInterests(l)
+	l.traffic = newDailyTraffic(l.Hub.Carried)
 }
 
 // contextsLeft returns how many more contexts the tree may hold.

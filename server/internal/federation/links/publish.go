@@ -49,7 +49,8 @@ func (l *Links) publish(name string, status peering.Status) {
 		values[variableDetection] = model.Duration(2 * status.Beat)
 	}
 	if status.Failed != 0 {
-		values[VariableProblem], values[VariableProblemAt] = model.String(status.Problem), model.Instant(status.Failed)
+		values[VariableProblem] = model.String(status.Problem)
+		values[VariableProblemAt] = model.Instant(status.Failed)
 	}
 	maps.Copy(values, l.hooks.Values(&c))
 	maps.Copy(values, l.trafficValues(&c))
@@ -156,7 +157,8 @@ func (l *Links) publishMount(c *tree.Context, feed *peering.FeedStatus, reason s
 	values[controller.VariableDetail] = model.String(detail)
 	values[variableWanted] = model.String(wantedText(feed.Wanted))
 	values[VariableRefused] = model.String(feed.Refused)
-	values[VariableLagChanges], values[VariableLagSamples] = model.Duration(0), model.Duration(0)
+	values[VariableLagChanges] = model.Duration(0)
+	values[VariableLagSamples] = model.Duration(0)
 	if feed.AsOf != 0 {
 		values[VariableAsOf] = model.Instant(feed.AsOf)
 	}

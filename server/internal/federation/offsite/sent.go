@@ -219,7 +219,9 @@ func (s *Sent) load() error {
 	if header.Node != s.backups.Config.ID {
 		return model.Errorf(model.KindCorrupt, "it is of another node")
 	}
-	s.header, s.sum, s.size = header, sum.Sum(nil), size
+	s.header = header
+	s.sum = sum.Sum(nil)
+	s.size = size
 	clear(s.problem)
 	return nil
 }

@@ -113,7 +113,8 @@ func (w *worker) finish(ctx context.Context, got reply, err error) {
 		next.Platform = got.platform
 	case target.isRecorded(): // only the site can say that this has changed
 	case isTransient(err):
-		next.State, next.Detail = statePending, "it will be tried again: "+err.Error()
+		next.State = statePending
+		next.Detail = "it will be tried again: " + err.Error()
 	default:
 		next.State, next.Detail = stateRefused, err.Error()
 	}

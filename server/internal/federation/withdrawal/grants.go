@@ -226,7 +226,8 @@ func (s *Service) updateVersions(prefix string, stored, current map[string]grant
 	for key, g := range current {
 		if old, known := stored[key]; !known || old.Purged {
 			g.Since, g.Replaced = s.cfg.Now(), old.Replaced
-			stored[key], changes = g, append(changes, g.put(key))
+			stored[key] = g
+			changes = append(changes, g.put(key))
 		}
 	}
 
@@ -247,7 +248,8 @@ func (s *Service) updateVersions(prefix string, stored, current map[string]grant
 			changes = append(changes, store.DeleteRecord{Space: spaceGrants, Key: key})
 		case !g.Replaced:
 			g.Replaced = true
-			stored[key], changes = g, append(changes, g.put(key))
+			stored[key] = g
+			changes = append(changes, g.put(key))
 		}
 	}
 	return changes

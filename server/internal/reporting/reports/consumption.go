@@ -147,7 +147,8 @@ func (r *run) totals(all []*series, usage [][]tally.Usage) *document.Table {
 	for i, s := range all {
 		unit := common[s.Unit]
 		if perUnit[unit] == nil {
-			perUnit[unit], periodTotals[unit] = make([]tally.Usage, len(r.steps)), &tally.Usage{}
+			perUnit[unit] = make([]tally.Usage, len(r.steps))
+			periodTotals[unit] = &tally.Usage{}
 		}
 		counterTotal := tally.Sum(usage[i])
 		counterTotal.Amount, _ = units.Convert(counterTotal.Amount, s.Unit, unit) // Common has chosen one that fits

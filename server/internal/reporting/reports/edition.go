@@ -44,7 +44,9 @@ func (s *Service) makeEdition(ctx context.Context, who access.Principal, c *tree
 		return nil, withSettingInText(err)
 	}
 
-	sp.title, sp.saved, sp.traced = cmp.Or(c.Label, c.Path.Base()), c.Path, true
+	sp.title = cmp.Or(c.Label, c.Path.Base())
+	sp.saved = c.Path
+	sp.traced = true
 	r, content, err := s.render(ctx, who, sp, e.Format)
 	if err != nil {
 		// The error is shown to users who may see less than the author, so it must not name any context.
@@ -56,7 +58,9 @@ func (s *Service) makeEdition(ctx context.Context, who access.Principal, c *tree
 	if packed, fits := all.pack(); fits {
 		e.sources, e.locations = packed, s.locateSources(all)
 	}
-	e.content, e.Bytes, e.mail = content, len(content), mailOf(r.doc)
+	e.content = content
+	e.Bytes = len(content)
+	e.mail = mailOf(r.doc)
 	e.Period = r.doc.Subtitle
 	e.File = fileName(c.Path.Base(), r.doc, e.Format)
 	e.Problems = len(r.doc.Problems())

@@ -82,7 +82,8 @@ func (s *Service) request(who access.Principal, rawQuery string) (sp *spec, name
 		return nil, "", "", invalid.Setting(settingFormat, "use json, csv, xlsx, html or pdf", "there is no format %.20q", format)
 	}
 	schema, known := schemas[given.Get("type")]
-	c, name := tree.Context{Schema: &schema}, given.Get("type")
+	c := tree.Context{Schema: &schema}
+	name = given.Get("type")
 	if given.Has("saved") {
 		if c, err = s.lookup(who, given.Get("saved")); err != nil {
 			return nil, "", "", err
@@ -179,7 +180,8 @@ func refuse(w http.ResponseWriter, err error) {
 	}
 	if known := (*model.Error)(nil); errors.As(withSettingInText(err), &known) {
 		bare := model.Error{Kind: kind, Detail: known.Detail, Err: known.Err}
-		problem["detail"], problem["remedy"] = bare.Error(), known.Remedy
+		problem["detail"] = bare.Error()
+		problem["remedy"] = known.Remedy
 	}
 	w.Header().Set("Content-Type", "application/problem+json")
 	w.WriteHeader(status)

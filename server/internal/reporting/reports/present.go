@@ -64,7 +64,8 @@ func (r *run) removedAmong(ctx context.Context, texts []string) map[model.Path]t
 			c = *gone.Context
 			c.Schema = &model.Schema{Kind: c.Schema.Kind}
 		}
-		c.Schema.Variables, found[c.Path] = append(c.Schema.Variables, *gone.Variable), c
+		c.Schema.Variables = append(c.Schema.Variables, *gone.Variable)
+		found[c.Path] = c
 	}
 	return found
 }

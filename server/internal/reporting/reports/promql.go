@@ -30,7 +30,8 @@ func (r *run) promQL(ctx context.Context) error {
 		return err
 	}
 
-	r.doc.Warnings, r.doc.Notes = capped(r.doc.Warnings), capped(r.doc.Notes)
+	r.doc.Warnings = capped(r.doc.Warnings)
+	r.doc.Notes = capped(r.doc.Notes)
 	r.doc.Notes = append(r.doc.Notes, "Evaluated at the end of each period, over good samples only: "+r.query)
 	if strings.Contains(r.query, "avg_over_time") {
 		r.doc.Notes = append(r.doc.Notes, "avg_over_time weighs each value of a variable by how long it held, and the samples of a scraped or pushed metric alike.")

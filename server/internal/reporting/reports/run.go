@@ -182,7 +182,8 @@ func (r *run) subjects(entries func(*model.Schema) []string) ([]subject, error) 
 			return true
 		}
 		if i, twice := seen[c.ID]; !twice && len(s.names) > 0 {
-			seen[c.ID], found = len(found), append(found, s)
+			seen[c.ID] = len(found)
+			found = append(found, s)
 		} else if twice && len(s.names) > len(found[i].names) {
 			found[i] = s
 		}

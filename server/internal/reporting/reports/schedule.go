@@ -232,7 +232,9 @@ func (s *Service) deliver(ctx context.Context, c *tree.Context, j *job, now time
 		}
 		err = cmp.Or(failed, err)
 		if failed == nil {
-			j.Done, j.Sent, detail = due[0], s.cfg.Now(), sent.Answer
+			j.Done = due[0]
+			j.Sent = s.cfg.Now()
+			detail = sent.Answer
 			if len(due) > 1 {
 				j.retry = now
 			}

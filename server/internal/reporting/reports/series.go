@@ -83,7 +83,9 @@ func (r *run) withRemoved(all, removed []*series) []*series {
 		case taken[s.address()]:
 			hidden = append(hidden, s.address().String())
 		default:
-			all, seen[id], taken[s.address()] = append(all, s), true, true
+			all = append(all, s)
+			seen[id] = true
+			taken[s.address()] = true
 		}
 	}
 	if len(hidden) > 0 {

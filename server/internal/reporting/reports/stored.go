@@ -125,7 +125,8 @@ func (s *Service) answerStored(ctx context.Context, c *tree.Context, function st
 				break
 			}
 		}
-		known.ids[string(packed)], last = append(known.ids[string(packed)], r.ID), r.ID
+		known.ids[string(packed)] = append(known.ids[string(packed)], r.ID)
+		last = r.ID
 		rows.Rows = append(rows.Rows, []model.Value{
 			model.String(r.ID), model.Instant(model.TimeOf(r.Made)), model.String(r.Period), model.String(r.File), model.Int64(int64(r.Bytes)), model.Bool(r.Problems == 0),
 		})

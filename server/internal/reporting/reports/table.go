@@ -160,7 +160,8 @@ func (r *run) filter(e *entry) (holds, certain bool, err error) {
 		for _, name := range names {
 			if r.mayRead(&e.Context, name) { // a hidden one is absent, or the filter would reveal it
 				v := r.current(e.subject, name)
-				values[name], certain = v.value, certain && v.quality.Level == model.Good
+				values[name] = v.value
+				certain = certain && v.quality.Level == model.Good
 			}
 		}
 		return values

@@ -139,7 +139,9 @@ func (s *Service) authorOf(page *tree.Context) (who access.Principal, present bo
 func (s *Service) visibleServicesOf(page *tree.Context) visibleServices {
 	author, present := s.authorOf(page)
 	all, _ := parseServices(page.SettingNamed(settingServices)) // Check has accepted it
-	visible, rights, ids := visibleServices{author: author}, s.cfg.Decider(), deviceIDsOf(page)
+	visible := visibleServices{author: author}
+	rights := s.cfg.Decider()
+	ids := deviceIDsOf(page)
 	for _, svc := range all {
 		found := visibleService{name: svc.name}
 		for _, path := range svc.paths {

@@ -180,7 +180,8 @@ func (d day) bar() status {
 
 	class, words := statusUp.Class, "up"
 	if d.down > 0 {
-		class, words = statusPartial.Class, "down for "+lengthOf(d.down)
+		class = statusPartial.Class
+		words = "down for " + lengthOf(d.down)
 	}
 	if d.share(d.down) >= longOutage {
 		class = statusDown.Class

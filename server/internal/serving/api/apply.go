@@ -113,7 +113,8 @@ func (a *API) readEdit(who access.Principal, wire *apiv1.Edit) (router.Edit, err
 		e.Op = controller.OpSet
 		return e, a.readChange(who, &e, operation.Change)
 	case *apiv1.Edit_Remove:
-		e.Op, e.Below = controller.OpRemove, operation.Remove.GetBelow()
+		e.Op = controller.OpRemove
+		e.Below = operation.Remove.GetBelow()
 		return e, nil
 	}
 	return e, &model.Error{Kind: model.KindInvalid, Detail: "the edit does nothing", Remedy: "give one of create, change and remove"}
@@ -124,7 +125,9 @@ func (a *API) readCreate(who access.Principal, e *router.Edit, wire *apiv1.Creat
 		return err
 	}
 	label := wire.GetLabel()
-	e.Kind, e.Label, e.Tags = wire.GetKind(), &label, wire.GetTags()
+	e.Kind = wire.GetKind()
+	e.Label = &label
+	e.Tags = wire.GetTags()
 	if err := e.Tags.Check(); err != nil {
 		return err
 	}

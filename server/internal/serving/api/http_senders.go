@@ -81,10 +81,12 @@ func (a *API) trackSender(defaultPath string, next http.Handler) http.Handler {
 		case answer.status == http.StatusSwitchingProtocols: // its messages were noted one by one
 			return
 		case request.Dropped != "":
-			outcome.Cause, outcome.Hint = request.Dropped, senders.HintFor(model.KindInvalid)
+			outcome.Cause = request.Dropped
+			outcome.Hint = senders.HintFor(model.KindInvalid)
 			outcome.Partial = !request.All
 		case text != "":
-			outcome.Cause, outcome.Hint = text, senders.HintFor(kind)
+			outcome.Cause = text
+			outcome.Hint = senders.HintFor(kind)
 		}
 		a.node.Auth.Senders.Note(holder.Token, outcome)
 	})

@@ -97,7 +97,8 @@ func (a *API) entry(who access.Principal, child *tree.Child) *apiv1.Entry {
 	}
 	c := &child.Context
 	e := &apiv1.Entry{Path: c.Path.String(), Kind: c.Schema.Kind, Label: c.Label, Parent: below, Via: c.Route.Names()}
-	e.Position, e.Tags = a.positionOf(who, c.Path), a.tagReader(who).At(c.Path)
+	e.Position = a.positionOf(who, c.Path)
+	e.Tags = a.tagReader(who).At(c.Path)
 	a.freshness(e, c)
 	return e
 }
@@ -117,7 +118,8 @@ func (a *API) freshness(e *apiv1.Entry, c *tree.Context) {
 		return
 	}
 	e.Newest = f.Newest.String()
-	e.Quality, e.Reason = f.Quality.Level.String(), f.Quality.Reason.String()
+	e.Quality = f.Quality.Level.String()
+	e.Reason = f.Quality.Reason.String()
 	if i := c.Schema.VariableIndex(controller.VariableStateName); i >= 0 && c.Schema.Variables[i].Type == model.TypeString {
 		if r, there := a.node.Tree.Read(model.Address{Path: c.Path, Name: controller.VariableStateName}); there {
 			e.State = r.Sample.Value.Text()
@@ -125,6 +127,7 @@ func (a *API) freshness(e *apiv1.Entry, c *tree.Context) {
 	}
 	// Until its first poll, the only values of a device are those that describe the polling.
 	if e.State == devices.StateStarting && f.Unread > 0 && f.Quality == model.QualityGood {
-		e.Quality, e.Reason = model.Uncertain.String(), model.ReasonNotRead.String()
+		e.Quality = model.Uncertain.String()
+		e.Reason = model.ReasonNotRead.String()
 	}
 }

@@ -39,7 +39,8 @@ func (a *API) Read(ctx context.Context, q *apiv1.ReadRequest) (*apiv1.ReadRespon
 
 // parsePageRequest parses a page's bounds and limit into query.
 func parsePageRequest(query *store.EventQuery, q *apiv1.ReadRequest, log *store.EventLog) error {
-	query.Newest, query.Limit = q.GetNewest(), int(q.GetLimit())
+	query.Newest = q.GetNewest()
+	query.Limit = int(q.GetLimit())
 	if query.Limit == 0 {
 		query.Limit = eventlog.UsuallyRead
 	}

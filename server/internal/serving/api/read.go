@@ -74,7 +74,8 @@ func (a *API) Describe(ctx context.Context, q *apiv1.DescribeRequest) (*apiv1.Co
 		Description: c.Schema.Description, Via: c.Route.Names(), Position: a.positionOf(who, path),
 	}
 	tags := a.tagReader(who)
-	info.Tags, info.TagSources = tags.At(path), tags.Sources(path)
+	info.Tags = tags.At(path)
+	info.TagSources = tags.Sources(path)
 	if o, stale := a.node.Tree.Staleness(path); stale {
 		info.Stale = o.Since.String()
 		if o.Nodes.On(c.Route) { // while a view changes, the marker may cover contexts from another route

@@ -256,7 +256,9 @@ func (a *API) requestInfo(ctx context.Context, k *router.Kept) *apiv1.RequestInf
 	info.Who = k.Who
 	if problem != nil {
 		bare := *problem
-		bare.Op, bare.Path, bare.Name = "", model.Root, ""
+		bare.Op = ""
+		bare.Path = model.Root
+		bare.Name = ""
 		info.Problem = bare.Error()
 	}
 	if !own || k.Role != store.RoleMade || k.Fate != model.FateDone {

@@ -134,6 +134,7 @@ func (a *API) Info(ctx context.Context, _ *apiv1.InfoRequest) (*apiv1.InfoRespon
 	out.Version = a.node.Version
 	out.Epoch = n.Store.Epoch().String()
 	out.Started = model.TimeOf(n.Started).String()
-	out.Contexts, out.ProcessId = int64(contexts), int64(os.Getpid())
+	out.Contexts = int64(contexts)
+	out.ProcessId = int64(os.Getpid())
 	return out, nil
 }

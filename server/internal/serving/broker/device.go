@@ -236,7 +236,8 @@ func (b *broker) listeners(topic string) (all []mqtt.Listener) {
 func (b *broker) command(topic string, payload []byte, qos byte, retain bool) error {
 	m := sessions.Message{Topic: topic, Payload: payload, QoS: qos, Retain: retain}
 	if !retain {
-		m.Transient, m.Expires = true, time.Now().Add(requestTimeout)
+		m.Transient = true
+		m.Expires = time.Now().Add(requestTimeout)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()

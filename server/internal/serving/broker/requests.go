@@ -49,7 +49,8 @@ func (c *client) request(ctx context.Context, m engine.Message) engine.Result {
 	err := c.command(ctx, section, "/"+rest, m.Payload, &outcome)
 	outcome.OK = err == nil
 	if err != nil {
-		outcome.Kind, outcome.Error = model.KindOf(err).String(), err.Error()
+		outcome.Kind = model.KindOf(err).String()
+		outcome.Error = err.Error()
 	}
 	encoded, _ := json.Marshal(outcome) // the results were decoded from JSON
 	return engine.Result{Reply: encoded, Err: err}
@@ -79,7 +80,8 @@ func (c *client) command(ctx context.Context, section, target string, payload []
 		return model.Errorf(model.KindInvalid, "the payload must be a JSON object of arguments, or empty")
 	}
 	answer, err := c.broker.API.Call(ctx, &apiv1.CallRequest{Path: path, Function: name, Arguments: arguments.GetFields()})
-	outcome.Results, outcome.Command = map[string]any{}, command.ReportOf(answer.GetCommand())
+	outcome.Results = map[string]any{}
+	outcome.Command = command.ReportOf(answer.GetCommand())
 	for _, r := range answer.GetResults() {
 		outcome.Results[r.GetName()] = r.GetValue().AsInterface()
 	}

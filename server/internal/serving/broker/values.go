@@ -228,7 +228,8 @@ func (v *valueFeed) sendSample(ctx context.Context, w *variable, u *tree.Update)
 	r.Received = u.Received
 	r.Since = 0
 	if o, stale := v.broker.Tree.Staleness(r.Path); stale {
-		r.Since, r.Sample.Quality = o.Since, r.Sample.Quality.Worse(model.QualityStale)
+		r.Since = o.Since
+		r.Sample.Quality = r.Sample.Quality.Worse(model.QualityStale)
 	}
 	return v.send(w, &r)
 }

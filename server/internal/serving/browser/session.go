@@ -133,7 +133,8 @@ func (b *Browser) signIn(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	// Max-Age, unlike Expires, does not depend on the browser's clock.
-	cookie.Value, cookie.MaxAge = session.token, max(1, int(session.ends.Sub(b.cfg.Reached()).Seconds()))
+	cookie.Value = session.token
+	cookie.MaxAge = max(1, int(session.ends.Sub(b.cfg.Reached()).Seconds()))
 	http.SetCookie(w, cookie)
 	w.WriteHeader(http.StatusNoContent)
 	return nil

@@ -51,7 +51,8 @@ func queryOf(q *apiv1.FindRequest) (*query, error) {
 		return nil, model.Errorf(model.KindInvalid, "mqtt needs devices")
 	}
 	if q.GetDevices() {
-		out.words, out.terms = nil, inventory.ParseTerms(q.GetText())
+		out.words = nil
+		out.terms = inventory.ParseTerms(q.GetText())
 	}
 	if out.limit < 1 || out.limit > maxLimit {
 		return nil, model.Errorf(model.KindInvalid, "a limit of %d: 1 to %d are allowed", out.limit, maxLimit)
@@ -137,7 +138,8 @@ func (c *Catalog) fillStatus(who access.Principal, entries []*apiv1.Entry, q *qu
 	for _, entry := range entries {
 		path, _ := model.ParsePath(entry.GetPath()) // the node wrote it
 		if _, stale := c.cfg.Tree.Staleness(path); stale {
-			entry.Status, entry.StatusCause = "unknown", entry.GetPath()
+			entry.Status = "unknown"
+			entry.StatusCause = entry.GetPath()
 		}
 	}
 }

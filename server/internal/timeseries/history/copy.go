@@ -36,7 +36,8 @@ type copyRule struct {
 }
 
 func copyRuleOf(setting func(string) model.Value) (r copyRule, err error) {
-	r.Retention, r.RollupRetention = setting("retention").Duration(), setting("rollup_retention").Duration()
+	r.Retention = setting("retention").Duration()
+	r.RollupRetention = setting("rollup_retention").Duration()
 	if r.jobOptions, err = jobOptionsOf(setting); err == nil && (r.Retention < 0 || r.RollupRetention < 0) {
 		err = model.Errorf(model.KindInvalid, "retention and rollup_retention must not be negative")
 	}

@@ -236,7 +236,8 @@ func (h *History) readOwn(ctx context.Context, q *Request, keys []archive.Key, p
 	wanted := make([]archive.Key, len(part))
 	ranges := make([]archive.Range, len(part))
 	for n, i := range part {
-		wanted[n], ranges[n] = keys[i], archive.Range{From: q.From[i], Until: q.Until, Step: q.Step, Zone: q.Zone, Limit: limit, Cadence: q.cadence(), Steps: q.Steps}
+		wanted[n] = keys[i]
+		ranges[n] = archive.Range{From: q.From[i], Until: q.Until, Step: q.Step, Zone: q.Zone, Limit: limit, Cadence: q.cadence(), Steps: q.Steps}
 	}
 	results, err := h.archive.ReadInto(ctx, q.Scratch, wanted, ranges, limit)
 	if err != nil && len(part) > 1 && ctx.Err() == nil { // one damaged series must not hide the others
@@ -246,7 +247,9 @@ func (h *History) readOwn(ctx context.Context, q *Request, keys []archive.Key, p
 	}
 	for n, i := range part {
 		if s := &out[i]; err != nil {
-			s.Result, s.Failure, s.err = archive.Result{}, failureOf(err), err
+			s.Result = archive.Result{}
+			s.Failure = failureOf(err)
+			s.err = err
 		} else {
 			s.Result = results[n]
 		}

@@ -68,7 +68,8 @@ func (f *Follower) Refresh(ctx context.Context) error {
 		return model.Errorf(model.KindUnavailable, "this member has yet to copy the node's settings")
 	}
 	f.apply(own)
-	f.revision, f.pausedUntil = revision, time.Now().Add(min(refreshPauseFactor*time.Since(began), maxRefreshPause))
+	f.revision = revision
+	f.pausedUntil = time.Now().Add(min(refreshPauseFactor*time.Since(began), maxRefreshPause))
 	return nil
 }
 

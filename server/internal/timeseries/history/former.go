@@ -198,7 +198,8 @@ func (h *History) describeRemoved(ctx context.Context, list []Removed) error {
 }
 
 func describe(c *tree.Context, label string, tags model.Tags) {
-	c.Label, c.Extra = label, proto.TagsExtra(tags.Encode())
+	c.Label = label
+	c.Extra = proto.TagsExtra(tags.Encode())
 }
 
 // addDescriptions adds labels and tags to a page of removed series, once for each context. It ends the
@@ -215,7 +216,8 @@ func (h *History) addDescriptions(who access.Principal, root model.Path, page *l
 			wire.Label = c.Label
 			wire.Tags = proto.TagsOf(c.Extra).Encode()
 			size += len(c.Label) + len(c.Extra)
-			wire.Metric, wire.MetricLabels = MetricName(c.Schema), seriesText(c)
+			wire.Metric = MetricName(c.Schema)
+			wire.MetricLabels = seriesText(c)
 			size += len(wire.GetMetric()) + len(wire.GetMetricLabels())
 			for _, a := range found[i].Above {
 				if root.Contains(a.Path) && h.cfg.Router.Decide(who, access.Entity{Path: a.Path, Kind: a.Schema.Kind}, model.RightView, false).Allowed {

@@ -179,7 +179,8 @@ func (h *History) saveHandoverPaths(ctx context.Context) error {
 
 			samePlace := func(a, b predecessor) bool { return a.Path == b.Path }
 			if now.Path != was.Path || !slices.EqualFunc(now.Predecessors, was.Predecessors, samePlace) {
-				lineages[id], changed = now, append(changed, id)
+				lineages[id] = now
+				changed = append(changed, id)
 			}
 		}
 		return changed
@@ -201,7 +202,8 @@ func (h *History) moveHandovers(ctx context.Context, move *references.Move) erro
 				}
 			}
 			if moves {
-				lineages[id], changed = l, append(changed, id)
+				lineages[id] = l
+				changed = append(changed, id)
 			}
 		}
 		return changed

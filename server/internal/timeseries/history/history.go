@@ -95,7 +95,8 @@ type History struct {
 // New makes the module.
 func New(cfg Config) *History {
 	h := &History{cfg: cfg, configured: map[model.ContextID]tree.Context{}, jobsChanged: make(chan struct{}, 1)}
-	h.limitsChanged, h.withheld = make(chan struct{}, 1), withdrawal.NewHolds(spaceWithheld)
+	h.limitsChanged = make(chan struct{}, 1)
+	h.withheld = withdrawal.NewHolds(spaceWithheld)
 	h.former = formerContexts{
 		tagged: map[model.Path]*description{}, changed: make(chan struct{}, 1), known: map[string]formerContext{}, unsaved: map[string]bool{},
 	}

@@ -191,7 +191,8 @@ func statusOf(job *transfer.Job, done transfer.Progress, err error) []model.Valu
 	detail := ""
 	lost := model.Value{}
 	if last := job.LastLoss.Load(); last != nil {
-		detail, lost = last.What, model.Instant(model.TimeOf(last.At))
+		detail = last.What
+		lost = model.Instant(model.TimeOf(last.At))
 	}
 	switch {
 	case err != nil:

@@ -154,7 +154,8 @@ func decodeAnswer(q *linkv1.HistoryRequest, answer *linkv1.HistoryResponse, seri
 		if err != nil {
 			return err
 		}
-		s.Recording, s.Unrecorded = wire.GetRecording(), wire.GetUnrecorded()
+		s.Recording = wire.GetRecording()
+		s.Unrecorded = wire.GetUnrecorded()
 		s.SamplesFrom = wire.GetSamplesFrom()
 		s.HoursFrom = wire.GetHoursFrom()
 		s.KeptFrom = wire.GetKeptFrom()

@@ -29,7 +29,8 @@ func (h *History) AskAggregate(ctx context.Context, who access.Principal, addres
 	rules := *h.copies.Load()
 	q.Addresses = make([]string, len(addresses))
 	for i, at := range addresses {
-		q.Addresses[i], q.SkipHoles = addressBelow(point.Path, at), q.GetSkipHoles() || rules.match(at) != nil
+		q.Addresses[i] = addressBelow(point.Path, at)
+		q.SkipHoles = q.GetSkipHoles() || rules.match(at) != nil
 		if i > 0 && at.Path == addresses[i-1].Path {
 			continue
 		}

@@ -30,7 +30,8 @@ func (q *Request) followsZone(step int64) bool {
 // askDays is the fallback for a provider that does not know the request's zone. It replaces the daily
 // rollups in UTC by days in that zone, which it builds from hourly rollups.
 func (h *History) askDays(ctx context.Context, who access.Principal, point router.MountPoint, q *Request, s *Series) {
-	days, now := archive.Periods{Step: s.Step, Zone: q.Zone}, h.cfg.Now().UnixMilli()
+	days := archive.Periods{Step: s.Step, Zone: q.Zone}
+	now := h.cfg.Now().UnixMilli()
 	start := max(1, days.Start(q.From[0]))
 	end := min(days.End(q.Until-1), now+1)
 	if len(s.Buckets) > 0 { // there is no earlier data, so skip that part of the range

@@ -121,7 +121,8 @@ func (h *History) findOrphans(ctx context.Context, old *orphanList) (*orphanList
 	for m, candidates := range byMount {
 		confirmed, err := h.confirmOrphans(ctx, m, candidates)
 		if err != nil { // keep the orphans that it confirmed earlier
-			list.unasked, list.due = append(list.unasked, m.Path), time.Now().Add(listRetryAfter)
+			list.unasked = append(list.unasked, m.Path)
+			list.due = time.Now().Add(listRetryAfter)
 			confirmed = slices.DeleteFunc(candidates, func(key archive.Key) bool { return !old.has(key) })
 		}
 		keys = append(keys, confirmed...)

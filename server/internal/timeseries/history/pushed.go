@@ -83,7 +83,8 @@ func (h *History) Described(r *Removed) *tree.Context {
 // describeSeries gives a removed context the name and the labels that it was scraped with.
 func describeSeries(c *tree.Context, metric, labels string) {
 	if metric != "" && isSeries(c.Schema.Kind) && len(metric)+len(labels) <= maxSeriesBytes {
-		c.Schema.Settings, c.Settings = devices.SeriesSettings(metric, ""), []model.Value{model.String(labels), {}, {}}
+		c.Schema.Settings = devices.SeriesSettings(metric, "")
+		c.Settings = []model.Value{model.String(labels), {}, {}}
 	}
 }
 

@@ -294,7 +294,8 @@ func (h *History) relist(ctx context.Context, l *removedList) (err error) {
 
 	switch l.failed = err != nil && model.KindOf(err) != model.KindUnavailable; {
 	case err != nil: // the pause is proportional to the time that the attempt took
-		l.due, l.retryAt = time.Time{}, now.Add(min(listRetryAfter, time.Since(now)*(listRetryAfter/listTimeout)))
+		l.due = time.Time{}
+		l.retryAt = now.Add(min(listRetryAfter, time.Since(now)*(listRetryAfter/listTimeout)))
 		return nil
 	case partial && (whole || l.due.Sub(now) > listRetryAfter):
 		l.due = now.Add(listRetryAfter)

@@ -131,7 +131,9 @@ func splicePoints(own, copied []archive.Point, from, until int64, isUnknown func
 	for known := false; len(own)+len(copied) > 0; {
 		var p archive.Point
 		if len(copied) == 0 || len(own) > 0 && own[0].Time <= copied[0].Time {
-			p, own, known = own[0], own[1:], !isUnknown(own[0])
+			p = own[0]
+			known = !isUnknown(own[0])
+			own = own[1:]
 			// The copy may have got further before a failover than the new leader has.
 			goesOn := len(copied) > 0 && (len(own) == 0 || copied[0].Time < own[0].Time)
 			followsCopied := len(all) > 0 && all[len(all)-1] == lastCopied
@@ -179,8 +181,11 @@ func spliceBuckets(own, copied []archive.Bucket, from int64) (all []archive.Buck
 				}
 				copied = copied[1:]
 			}
-		} else if b, copied = copied[0], copied[1:]; known {
-			continue
+		} else {
+			b, copied = copied[0], copied[1:]
+			if known {
+				continue
+			}
 		}
 		if b.Time < from {
 			all = all[:0]

@@ -65,7 +65,8 @@ func groupsOf(found []variable, a *aggregation) *groups {
 		number, known := numbers[string(key)]
 		if !known {
 			number = int32(len(g.metrics))
-			numbers[string(key)], g.metrics = number, append(g.metrics, metric)
+			numbers[string(key)] = number
+			g.metrics = append(g.metrics, metric)
 		}
 		g.groupOf[i] = number
 	}
@@ -127,12 +128,14 @@ func (all *batches) evaluate(ctx context.Context, part []int) error {
 				if (len(numbers)+1)*steps > maxBatchValues {
 					break
 				}
-				local[group], numbers = uint32(len(numbers)), append(numbers, group)
+				local[group] = uint32(len(numbers))
+				numbers = append(numbers, group)
 			}
 			b.groups = append(b.groups, local[group])
 		}
 		members := part[:len(b.groups)]
-		part, b.addresses = part[len(members):], addressesOf(all.found, members)
+		part = part[len(members):]
+		b.addresses = addressesOf(all.found, members)
 		running.Go(func() error {
 			result, err := all.evaluateBatch(ctx, &b)
 			if err != nil {
@@ -171,7 +174,8 @@ func (s *source) collect(a *aggregation, g *groups, found []variable, members []
 		m.gaps = s.markBrief(m.gaps, a.from, a.until)
 		s.shortfall.noteMember(found[i], *m)
 		if key := (groupUnit{g.groupOf[i], found[i].Unit}); key.unit != "" && !m.empty && !g.units[key] {
-			g.units[key], s.units[a.position] = true, append(s.units[a.position], measure{metric: g.metrics[key.group], unit: key.unit})
+			g.units[key] = true
+			s.units[a.position] = append(s.units[a.position], measure{metric: g.metrics[key.group], unit: key.unit})
 		}
 	}
 	return nil
@@ -190,7 +194,8 @@ func (g *groups) series(operation string, q *queryRequest) (all []*series) {
 		for i := range s.floats {
 			s.floats[i] = promql.FPoint{T: start + int64(i)*step, F: t.result(operation, i)}
 		}
-		all, *t = append(all, s), total{}
+		all = append(all, s)
+		*t = total{}
 	}
 	return all
 }

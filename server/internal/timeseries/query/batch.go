@@ -191,7 +191,8 @@ func (r *reader) evaluatePart(ctx context.Context, b *batch, part []int, result 
 		return r.engine.explain(ctx, err)
 	}
 	defer prepared.Close()
-	from.uses, from.direct = usesOf(prepared), directOf(prepared)
+	from.uses = usesOf(prepared)
+	from.direct = directOf(prepared)
 	evaluated := prepared.Exec(ctx)
 	defer r.release(from.all)
 	if evaluated.Err != nil {

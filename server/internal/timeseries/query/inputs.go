@@ -94,7 +94,8 @@ func unfiltered(expression parser.Expr) parser.Expr {
 			e.Args[i] = unfiltered(e.Args[i])
 		}
 	case *parser.BinaryExpr:
-		e.LHS, e.RHS = &parser.ParenExpr{Expr: unfiltered(e.LHS)}, &parser.ParenExpr{Expr: unfiltered(e.RHS)}
+		e.LHS = &parser.ParenExpr{Expr: unfiltered(e.LHS)}
+		e.RHS = &parser.ParenExpr{Expr: unfiltered(e.RHS)}
 		switch filters := e.Op.IsComparisonOperator() && !e.ReturnBool; {
 		case e.Op == parser.LUNLESS, filters && e.RHS.Type() == parser.ValueTypeScalar:
 			return e.LHS

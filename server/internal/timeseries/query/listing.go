@@ -106,7 +106,8 @@ var farYear = regexp.MustCompile(`^(-\d+|\d{5,}|0\d{3}|[3-9]\d{3})-\d\d-\d\dT`)
 func (l *listing) each(ctx context.Context, matchers []*labels.Matcher, visit func(*variable) bool) (err error) {
 	foundAny, more := false, true
 	see := func(v *variable) bool {
-		foundAny, more = true, more && ctx.Err() == nil && visit(v)
+		foundAny = true
+		more = more && ctx.Err() == nil && visit(v)
 		return more
 	}
 	for _, s := range l.engine.selectorsOf(matchers) {
@@ -170,7 +171,8 @@ func (e *Engine) series(ctx context.Context, r *http.Request, out *envelope) err
 				return errListingTimeout()
 			}
 			if set := found.list[i].labels(); !seen[set] {
-				seen[set], all = true, append(all, set)
+				seen[set] = true
+				all = append(all, set)
 			}
 		}
 		if all = applyLimit(r, out, all); len(all) > MaxSeries {

@@ -34,7 +34,8 @@ func (e *Engine) evaluate(ctx context.Context, who access.Principal, q queryRequ
 	out.Warnings = o.warnings
 	out.Warnings = append(out.Warnings, o.infos...)
 	out.Missing = o.shortfall.missing
-	out.Gaps, out.Estimated = o.shortfall.gaps(), o.shortfall.estimated() || o.mixedUnits
+	out.Gaps = o.shortfall.gaps()
+	out.Estimated = o.shortfall.estimated() || o.mixedUnits
 	out.Incomplete = len(out.Missing)+len(out.Gaps) > 0
 	switch v := o.value.(type) {
 	case promql.String:

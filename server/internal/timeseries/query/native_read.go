@@ -246,7 +246,8 @@ func (f *family) restore(read []series, w window) (size int) {
 		h := staleHistogram
 		if f.forms[at] != "" {
 			if h = f.histogramAt(at, read); h == nil || at < completeFrom {
-				h, lacking = staleHistogram, gap{reasonBuckets, cmp.Or(lacking.from, at), w.until}
+				h = staleHistogram
+				lacking = gap{reasonBuckets, cmp.Or(lacking.from, at), w.until}
 			}
 		}
 

@@ -129,7 +129,8 @@ func (s *source) replaceAggregations(ctx context.Context, at *parser.Expr) {
 		}
 		if a := aggregationOf(e, &s.request); a != nil {
 			matchers := placeholder()
-			*at, s.aggregations[matchers[0]] = &parser.VectorSelector{LabelMatchers: matchers, PosRange: e.PosRange}, a
+			*at = &parser.VectorSelector{LabelMatchers: matchers, PosRange: e.PosRange}
+			s.aggregations[matchers[0]] = a
 		} else {
 			s.replaceAggregations(ctx, &e.Expr)
 		}
@@ -151,7 +152,8 @@ func aggregationOf(e *parser.AggregateExpr, q *queryRequest) *aggregation {
 		return nil
 	}
 	a := &aggregation{operation: e.Op.String(), grouping: e.Grouping, without: e.Without, matchers: selector.LabelMatchers, position: selector.PosRange.Start}
-	selector.Name, selector.LabelMatchers = "x", placeholder()
+	selector.Name = "x"
+	selector.LabelMatchers = placeholder()
 	a.expression = e.Expr.String()
 	inner, err := promql.PreprocessExpr(e.Expr, q.start, q.end, q.step)
 	a.from, a.until = 1, lastTime

@@ -81,7 +81,8 @@ type Engine struct {
 func New(cfg Config) *Engine {
 	cfg.MaxSamples = cmp.Or(cfg.MaxSamples, config.DefaultQuerySamples)
 	e := &Engine{cfg: cfg, parser: parser.NewParser(parser.Options{}), slots: newSlots()}
-	e.memory.Spare, e.guard = cfg.SpareMemory, newGuard(*cmp.Or(cfg.Memory, &memguard.Process))
+	e.memory.Spare = cfg.SpareMemory
+	e.guard = newGuard(*cmp.Or(cfg.Memory, &memguard.Process))
 	options := promql.EngineOpts{
 		MaxSamples: cfg.MaxSamples, Timeout: maxDuration, LookbackDelta: lookback, Parser: e.parser,
 		EnableAtModifier: true, EnableNegativeOffset: true,

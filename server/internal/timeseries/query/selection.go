@@ -225,7 +225,8 @@ func (s *selection) add(v *variable) {
 		s.last, s.old = v.origin, len(names)
 	}
 	if v.id.IsZero() || !slices.Contains(names[:s.old], v.Name) {
-		s.list, s.seen[v.id] = append(s.list, *v), append(names, v.Name)
+		s.list = append(s.list, *v)
+		s.seen[v.id] = append(names, v.Name)
 	}
 }
 

@@ -56,7 +56,8 @@ func selectorOf(matchers []*labels.Matcher) selector {
 		if !s.mentioned[m.Name] && buckets.StoredLabel(m.Name) != m.Name {
 			s.dotted = append(s.dotted, m.Name)
 		}
-		s.mentioned[m.Name], s.mentionsBuiltIn = true, s.mentionsBuiltIn || slices.Contains(builtIn, m.Name)
+		s.mentioned[m.Name] = true
+		s.mentionsBuiltIn = s.mentionsBuiltIn || slices.Contains(builtIn, m.Name)
 		switch {
 		case m.Type == labels.MatchRegexp && m.Value == anything:
 		case m.Name == labelName:

@@ -101,11 +101,13 @@ func (l *listing) activeTarget(v *variable) activeTarget {
 
 	switch {
 	case up.Quality != model.QualityGood, up.Value.IsNone(): // its site does not answer, or it is disabled
-		t.Health, t.LastError = "unknown", "the last result is "+up.Quality.String()
+		t.Health = "unknown"
+		t.LastError = "the last result is " + up.Quality.String()
 	case up.Value.Bool():
 		t.Health = "up"
 	default:
-		t.Health, t.LastError = "down", l.visible(device, devices.VariableLastError).Value.Text()
+		t.Health = "down"
+		t.LastError = l.visible(device, devices.VariableLastError).Value.Text()
 	}
 	return t
 }

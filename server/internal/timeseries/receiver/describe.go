@@ -28,7 +28,8 @@ type shape struct {
 func shapeOf(key wire.Key, unit string, m *wire.Metric) shape {
 	s := shape{metric: key.Name(), unit: printable(unit, 32), standard: m.StandardOf(key)}
 	if m != nil {
-		s.typ, s.help = m.Type, printable(m.Help, wire.MaxHelpBytes)
+		s.typ = m.Type
+		s.help = printable(m.Help, wire.MaxHelpBytes)
 	}
 	return s
 }
@@ -158,7 +159,8 @@ func (x *index) describe(ctx context.Context, receiver *tree.Context, described 
 		for _, key := range keys {
 			s := x.series[key]
 			if c, exists := x.cfg.Tree.Lookup(s.key.Path); exists {
-				s.slot, s.standard = c.Slots.First, history.StandardName(c.Schema)
+				s.slot = c.Slots.First
+				s.standard = history.StandardName(c.Schema)
 				live.Add(s.slot, s.latest)
 			}
 		}

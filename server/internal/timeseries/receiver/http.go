@@ -214,7 +214,8 @@ func (r *Receivers) otlp(w http.ResponseWriter, q *http.Request) {
 	var unsupported error
 	media, _, _ := mime.ParseMediaType(q.Header.Get("Content-Type"))
 	if media != mediaProtobuf && media != mediaJSON || !isPlainOrGzip(q) {
-		media, unsupported = mediaJSON, model.Errorf(model.KindUnsupported, "send %s or %s, plain or compressed with gzip", mediaProtobuf, mediaJSON)
+		media = mediaJSON
+		unsupported = model.Errorf(model.KindUnsupported, "send %s or %s, plain or compressed with gzip", mediaProtobuf, mediaJSON)
 	}
 	batch, err := r.acceptHTTP(q, unsupported, func(c *tree.Context, body []byte) (*wire.Batch, error) {
 		return wire.DecodeOTLPAs(body, media == mediaJSON, r.cfg.optionsOf(c))
@@ -229,7 +230,8 @@ func answerOTLP(w http.ResponseWriter, media, countKey string, batch *wire.Batch
 	var encoded []byte
 	if err != nil { // a google.rpc.Status
 		status, _ = statusOf(err)
-		answer["message"], encoded = err.Error(), appendBytes(nil, 2, []byte(err.Error()))
+		answer["message"] = err.Error()
+		encoded = appendBytes(nil, 2, []byte(err.Error()))
 	} else if encoded = partialSuccess(batch); encoded != nil {
 		answer["partialSuccess"] = map[string]string{countKey: strconv.Itoa(batch.Rejected), "errorMessage": batch.Reason}
 	}

@@ -43,7 +43,8 @@ func (g *graph) selects(in *input, at model.Address) bool {
 	if in.Sort != formula.PromQL {
 		return in.selection.Matches(at)
 	}
-	g.labels["__name__"], g.labels["path"] = at.Name, at.Path.String()
+	g.labels["__name__"] = at.Name
+	g.labels["path"] = at.Path.String()
 	return in.selectors.MaySelect(g.labels)
 }
 

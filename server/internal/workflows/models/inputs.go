@@ -57,7 +57,8 @@ func (r *runner) matches(in *input) []model.Address {
 	distinct := found[:0]
 	for i, at := range found {
 		if !seen[ids[i]] && (in.tags.IsZero() || in.tags.Matches(reader.At(at.Path))) {
-			seen[ids[i]], distinct = true, append(distinct, at)
+			seen[ids[i]] = true
+			distinct = append(distinct, at)
 		}
 	}
 	r.bindings.found[in] = slices.Clip(distinct)
@@ -134,7 +135,8 @@ func (r *runner) list(found []model.Address, onlyGood bool, units *[]string) (an
 		}
 		quality = worse(quality, s.Quality)
 		if !s.Value.IsNone() {
-			list, *units = append(list, number(s.Value)), append(*units, unit)
+			list = append(list, number(s.Value))
+			*units = append(*units, unit)
 		}
 	}
 	if len(list) == 0 && !onlyGood {

@@ -175,7 +175,8 @@ func (m *Models) reconcile(ctx context.Context, runners map[model.ContextID]*run
 	}
 	g, byPath := m.newGraph(d), map[model.Path]*runner{}
 	for _, r := range runners {
-		g.models, byPath[r.path] = append(g.models, r.spec), r
+		g.models = append(g.models, r.spec)
+		byPath[r.path] = r
 	}
 
 	plans := map[*runner]*plan{}

@@ -152,7 +152,8 @@ func (m *Models) behind(s query.Selectors) (found []*series.Recording) {
 	for next := 0; ; next++ {
 		m.eachRuleFor(s, func(_ *recorder, rule *series.Recording) {
 			if !seen[rule] {
-				seen[rule], found = true, append(found, rule)
+				seen[rule] = true
+				found = append(found, rule)
 			}
 		})
 		if next == len(found) {

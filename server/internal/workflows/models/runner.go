@@ -193,7 +193,8 @@ func (r *runner) compute(ctx context.Context, index int, earlier []model.Sample)
 	if err == nil && v.Type == model.TypeFloat64 {
 		var declared float64
 		declared, err = v.Declared(value.Float64(), unit)
-		value, r.units[index] = model.Float64(declared), cmp.Or(v.Unit, unit)
+		value = model.Float64(declared)
+		r.units[index] = cmp.Or(v.Unit, unit)
 	}
 
 	switch {

@@ -192,7 +192,8 @@ func (q *queue) variableValues(now model.Time) []model.Value {
 	if detail != "" {
 		state = "failing"
 	}
-	values[len(values)-2], values[len(values)-1] = model.String(state), model.String(detail)
+	values[len(values)-2] = model.String(state)
+	values[len(values)-1] = model.String(detail)
 	return values
 }
 

@@ -55,10 +55,12 @@ func (r *runner) load(ctx context.Context) (p position, err error) {
 		case err != nil:
 			return p, err
 		case found: // a backup can restore the position without the events
-			p.Key, p.Count = min(p.Key, stats.Newest), min(p.Count, stats.Numbered.Sum())
+			p.Key = min(p.Key, stats.Newest)
+			p.Count = min(p.Count, stats.Numbered.Sum())
 		case r.startsNow():
 			// The count includes the events that came since. advance corrects it when it catches up.
-			p.Key, p.Count = r.start.keys[r.logName()], stats.Numbered.Sum()
+			p.Key = r.start.keys[r.logName()]
+			p.Count = stats.Numbered.Sum()
 		default:
 			p.Count = stats.Dropped.Sum()
 		}

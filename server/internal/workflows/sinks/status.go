@@ -61,7 +61,8 @@ func (r *runner) report(ctx context.Context, state, detail string) {
 			if s.state != stateFailing {
 				r.Log.Warn("a sink is failing", "sink", r.context.Path, "error", detail)
 			}
-			s.lastError, s.lastErrorTime = detail, model.TimeOf(r.Now())
+			s.lastError = detail
+			s.lastErrorTime = model.TimeOf(r.Now())
 		}
 		s.state, s.detail = state, detail
 	})

@@ -187,7 +187,8 @@ var nodeEvents = []string{eventlog.EventAct, eventFailed, "incident", "incident_
 // emit stores an event of the task. Arguments other than name, severity and source become fields.
 func (h *host) emit(ctx context.Context, message string, given script.Record) (a script.Answer, err error) {
 	e := model.Event{Name: eventDefault, Severity: model.SeverityInfo, Source: h.cfg.Name, Message: message}
-	given[fieldRun], given[fieldDepth] = model.Typed{Value: model.Int64(h.run)}, model.Typed{Value: model.Int64(int64(h.depth + 1))}
+	given[fieldRun] = model.Typed{Value: model.Int64(h.run)}
+	given[fieldDepth] = model.Typed{Value: model.Int64(int64(h.depth + 1))}
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		switch v := given[name].Value; {
 		case v.IsNone():

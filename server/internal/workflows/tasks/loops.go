@@ -55,7 +55,8 @@ func (l *lineage) remember(queue model.Path, body string, depth int) {
 	if l.depths == nil || l.size >= maxLineage {
 		l.depths, l.size = map[[sha256.Size]byte][]int{}, 0
 	}
-	l.depths[key], l.size = append(l.depths[key], depth), l.size+1
+	l.depths[key] = append(l.depths[key], depth)
+	l.size++
 }
 
 // take returns and forgets the depth of a message; 0 for one that no script has put.

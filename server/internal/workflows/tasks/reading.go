@@ -60,7 +60,8 @@ func (h *host) current(address string) ([]script.Record, error) {
 	v := h.cfg.Router.ShownAt(h.who, at, r.Sample.Value)
 	q := r.Sample.Quality
 	fields := sample(v, q.Level.String(), q.Reason.String(), r.Sample.Source)
-	fields["last"], fields["unit"] = v, model.String(r.Unit)
+	fields["last"] = v
+	fields["unit"] = model.String(r.Unit)
 	return []script.Record{script.RecordOf(fields)}, nil
 }
 

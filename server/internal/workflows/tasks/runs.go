@@ -164,7 +164,8 @@ func (t *task) finish(ctx context.Context, r *run, o script.Outcome, took time.D
 	failed := o.Status != script.OK && o.Status != script.Canceled
 	retryable := failed && o.Status != statusSkipped && r.Trigger != triggerQueue
 	if retryable && err == nil && r.Attempts <= d.number(settingRetries) {
-		r.Status, r.NotBefore = statusWaiting, now.Add(d.backoff(r.Attempts))
+		r.Status = statusWaiting
+		r.NotBefore = now.Add(d.backoff(r.Attempts))
 	} else {
 		stored.Input = []byte(controller.Clip(string(stored.Input), storedInputBytes))
 		p.LastEnded = now

@@ -81,7 +81,8 @@ func (t *task) watchEvents(ctx context.Context, d *definition, logName model.Log
 		t.report(triggerEvent, err)
 		return
 	}
-	log, part := t.s.cfg.Logs.All[logName], logName.String()+" log"
+	log := t.s.cfg.Logs.All[logName]
+	part := logName.String() + " log"
 	t.mu.Lock()
 	after := t.progress.Events[logName]
 	t.mu.Unlock()
@@ -267,8 +268,11 @@ func (t *task) markAlert(ctx context.Context, d *definition, id string, active b
 	}
 	if c == nil {
 		t.warnUnsaved(t.s.commit(ctx, mark))
-	} else if c.with = []store.Change{mark}; !t.enqueueWhenPossible(ctx, d, *c) {
-		return false
+	} else {
+		c.with = []store.Change{mark}
+		if !t.enqueueWhenPossible(ctx, d, *c) {
+			return false
+		}
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()

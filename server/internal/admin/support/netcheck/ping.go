@@ -104,6 +104,7 @@ func Ping(ctx context.Context, host string) (Result, error) {
 			return Result{}, ctx.Err()
 		}
 	}
-	r.OK, r.Summary = replies > 0, fmt.Sprintf("%s answered %d of %d pings", to, replies, pings)
+	r.OK = replies > 0
+	r.Summary = fmt.Sprintf("%s answered %d of %d pings", to, replies, pings)
 	return r, nil
 }

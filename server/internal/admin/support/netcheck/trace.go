@@ -43,7 +43,8 @@ func Trace(ctx context.Context, host string) (Result, error) {
 		case hopSilent:
 			silent++
 		case hopReached:
-			r.OK, r.Summary = true, fmt.Sprintf("%s was reached at hop %d", to, hop)
+			r.OK = true
+			r.Summary = fmt.Sprintf("%s was reached at hop %d", to, hop)
 			return r, nil
 		default:
 			r.Summary = fmt.Sprintf("%s is unreachable from hop %d", to, hop)

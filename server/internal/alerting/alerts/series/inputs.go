@@ -84,7 +84,8 @@ func (v *Observer) findInputs(ctx context.Context, o *Outcome, selectors query.S
 	o.Good = Set{}
 	o.Measured = Set{}
 	o.dropped = Set{}
-	f, rules := inputTracer{routes: routes}, v.Records.Behind(selectors)
+	f := inputTracer{routes: routes}
+	rules := v.Records.Behind(selectors)
 	if v.rule.Alerting != nil {
 		f.rules = rules
 		if inputs, err = v.addRecordedInputs(ctx, o, inputs, rules); err != nil {
@@ -159,7 +160,8 @@ func (v *Observer) addRecordedInputs(ctx context.Context, o *Outcome, inputs []q
 	o.Ended = Names{}
 	for i := range inputs {
 		in := &inputs[i]
-		name, own := in.Labels[labelName], withoutOrigin(in.Labels)
+		name := in.Labels[labelName]
+		own := withoutOrigin(in.Labels)
 		switch {
 		case in.Quality.Level == model.Good && !recentlyBad.has(in.Labels), in.Quality.Reason == model.ReasonUnsupported:
 		case !in.Failed() && filtered[name].Agreeing(own) > 0:

@@ -121,7 +121,10 @@ func (x *explainer) find(ctx context.Context, route *tree.Context, a *apiv1.Aler
 	switch {
 	case f.State != "" && !(f.past && recorded): // after a restart, only the note has the cause and the window
 	case recorded:
-		f.State, f.Grounds, f.Text, f.past = StateSkipped, r.unsent, "", true
+		f.State = StateSkipped
+		f.Grounds = r.unsent
+		f.Text = ""
+		f.past = true
 	case len(r.deliveries) > 0, len(f.Waiting) > 0:
 		f.State = StateSent
 	case f.Reason != "", f.gap != "":

@@ -73,7 +73,8 @@ func sections(n *Notification) []section {
 		a := &n.Alerts[i]
 		series := a.Series()
 		if occurrences[series] == nil {
-			occurrences[series], reported[series] = map[string]bool{}, !a.Missed && (a.Event != EventRaised || a.Was != "")
+			occurrences[series] = map[string]bool{}
+			reported[series] = !a.Missed && (a.Event != EventRaised || a.Was != "")
 		}
 		latest[series], occurrences[series][a.ID] = i, true
 	}
@@ -179,7 +180,8 @@ func regraded(a *Alert) bool {
 
 // valueAdds reports whether an alert's value tells a reader anything that its message does not.
 func valueAdds(a *Alert, event string) bool {
-	ofCheck, quoted := a.Labels["check"] != "", mentions(a.Message, a.Value)
+	ofCheck := a.Labels["check"] != ""
+	quoted := mentions(a.Message, a.Value)
 	unchanged := a.Current == "" || a.Current == a.Value
 
 	switch {

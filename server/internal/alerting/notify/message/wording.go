@@ -90,7 +90,8 @@ func (w Wording) Render(n *Notification) (worded *Notification, err error) {
 		return nil, err
 	}
 	title, text = markDrill(n, title, text)
-	worded.Title, worded.Text = Clip(OneLine(title), maxTitleBytes), strings.TrimSpace(text)
+	worded.Title = Clip(OneLine(title), maxTitleBytes)
+	worded.Text = strings.TrimSpace(text)
 	return worded, nil
 }
 
@@ -140,7 +141,8 @@ func (w Wording) linked(n *Notification) *Notification {
 // local returns a copy of n with its times in the channel's zone.
 func (n *Notification) local() *Notification {
 	local, zone := *n, cmp.Or(n.zone, time.UTC)
-	local.Time, local.Alerts = n.Time.In(zone), slices.Clone(n.Alerts)
+	local.Time = n.Time.In(zone)
+	local.Alerts = slices.Clone(n.Alerts)
 	for i := range local.Alerts {
 		a := &local.Alerts[i]
 		a.Since = a.Since.In(zone)

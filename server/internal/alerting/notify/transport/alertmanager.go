@@ -70,7 +70,10 @@ func postable(n *message.Notification, now time.Time) []postableAlert {
 					p.Labels[name] = value
 				}
 			}
-			p.Labels[LabelID], p.Labels["severity"], p.Labels["node"], p.Labels["path"] = a.ID, severity, a.Node, a.Path
+			p.Labels[LabelID] = a.ID
+			p.Labels["severity"] = severity
+			p.Labels["node"] = a.Node
+			p.Labels["path"] = a.Path
 			all = append(all, p)
 		}
 	}

@@ -279,7 +279,8 @@ func transfer(client *smtp.Client, m *mail.Msg, only []string) (string, error) {
 			refused = append(refused, fmt.Sprintf("%s (%v)", envelope, smtpFailure(err)))
 			reason = cmp.Or(reason, err)
 		default:
-			deferred[to.Address], reason = smtpFailure(err).Error(), err
+			deferred[to.Address] = smtpFailure(err).Error()
+			reason = err
 		}
 	}
 

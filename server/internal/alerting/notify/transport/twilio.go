@@ -44,7 +44,8 @@ func newTwilio(get Settings) (Sender, error) {
 		}
 		t.to = append(t.to, number)
 	}
-	t.to, t.check = slices.Compact(slices.Sorted(slices.Values(t.to))), rejectingHTML(twilioFailure)
+	t.to = slices.Compact(slices.Sorted(slices.Values(t.to)))
+	t.check = rejectingHTML(twilioFailure)
 	switch account := get(SettingUsername).Text(); {
 	case len(t.to) > maxNumbers:
 		return nil, invalid.Setting(SettingTo, "remove some", "%d numbers, at most %d are allowed", len(t.to), maxNumbers)
@@ -91,7 +92,8 @@ func (t *twilio) Send(ctx context.Context, n *message.Notification) (string, err
 		case errors.As(err, &failure) && failure.Permanent:
 			refused = append(refused, to+" ("+failure.Text+")")
 		default:
-			deferred[to], later = err.Error(), &Failure{Text: err.Error(), RetryAfter: failure.RetryAfter, Deferred: &deferred}
+			deferred[to] = err.Error()
+			later = &Failure{Text: err.Error(), RetryAfter: failure.RetryAfter, Deferred: &deferred}
 		}
 	}
 	switch {

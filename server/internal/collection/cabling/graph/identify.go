@@ -24,7 +24,8 @@ func (g *Graph) identify() {
 	other := func(n int, s *Sighting) int {
 		key := otherKey(n, s)
 		if _, found := others[key]; !found {
-			others[key], g.Others = g.Nodes(), append(g.Others, readable(cmp.Or(s.Name, s.Chassis)))
+			others[key] = g.Nodes()
+			g.Others = append(g.Others, readable(cmp.Or(s.Name, s.Chassis)))
 		}
 		return others[key]
 	}

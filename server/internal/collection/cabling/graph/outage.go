@@ -93,7 +93,8 @@ func (g *Graph) breadthFirst(starts []int, passes func(int) bool) []int {
 		}
 		for _, next := range g.adjacent[queue[0]] {
 			if from[next] < 0 {
-				from[next], queue = from[queue[0]], append(queue, next)
+				from[next] = from[queue[0]]
+				queue = append(queue, next)
 			}
 		}
 	}
@@ -123,7 +124,8 @@ func (g *Graph) witnesses(status []Status, n int, found map[int]*[]int) []int {
 				if status[next].State == Alive {
 					*around = append(*around, next)
 				} else if status[next].State == Unpolled && found[next] == nil {
-					found[next], queue = around, append(queue, next)
+					found[next] = around
+					queue = append(queue, next)
 				}
 			}
 		}

@@ -170,7 +170,8 @@ func (l *Tracker) peerFacts(ctx, askCtx context.Context, c *tree.Context, check 
 	}
 
 	status, _ := l.Hub.Status(c.Path.Base())
-	p.linkState, p.provider = status.State, c.SettingNamed(links.SettingRole).Text() == links.RoleConsumer
+	p.linkState = status.State
+	p.provider = c.SettingNamed(links.SettingRole).Text() == links.RoleConsumer
 	uptake, known := l.uptakeOf(ctx, askCtx, c, check)
 	p.Uptake, p.old = uptake, known && !uptake.Reports
 	if p.Reports {
@@ -179,8 +180,10 @@ func (l *Tracker) peerFacts(ctx, askCtx context.Context, c *tree.Context, check 
 
 	// Older releases do not report, but their mounted settings hold the same information.
 	if end := l.peersEnd(c); end != nil {
-		p.mounted, p.tooOld = true, end.Schema.SettingIndex(links.SettingPeerMembers) < 0
-		p.Follows, p.Known = end.SettingNamed(links.SettingFollowMembers).Bool(), links.SplitAddresses(end.SettingNamed(links.SettingAddresses).Text())
+		p.mounted = true
+		p.tooOld = end.Schema.SettingIndex(links.SettingPeerMembers) < 0
+		p.Follows = end.SettingNamed(links.SettingFollowMembers).Bool()
+		p.Known = links.SplitAddresses(end.SettingNamed(links.SettingAddresses).Text())
 		if p.Follows {
 			p.Known = append(p.Known, controller.SplitList(end.SettingNamed(links.SettingPeerMembers).Text())...)
 		}

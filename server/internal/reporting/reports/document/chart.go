@@ -56,7 +56,8 @@ func PointOf(cell any, inexact bool) Point {
 func (c Chart) Heading() string { return Column{Name: c.Title, Unit: c.Unit}.Heading() }
 
 func (c Chart) renamed(name func(string) string) Chart {
-	c.Categories, c.Series = slices.Clone(c.Categories), slices.Clone(c.Series)
+	c.Categories = slices.Clone(c.Categories)
+	c.Series = slices.Clone(c.Series)
 	for i := range c.Categories {
 		c.Categories[i] = name(c.Categories[i])
 	}
@@ -81,7 +82,9 @@ func (c Chart) ticks() (ticks []float64) {
 		stacked := 0.0
 		for _, s := range c.Series {
 			if v := s.Points[i].Value; v != nil {
-				low, high, stacked = min(low, *v), max(high, *v), stacked+*v
+				low = min(low, *v)
+				high = max(high, *v)
+				stacked += *v
 				if c.Form == Bars {
 					high = max(high, stacked)
 				}

@@ -207,7 +207,8 @@ func (r Row) MarshalJSON() ([]byte, error) {
 		Flagged bool     `json:"flagged,omitempty"`
 	}{Flagged: r.Flagged}
 	for _, cell := range r.Cells {
-		out.Values, out.Texts = append(out.Values, exact(cell)), append(out.Texts, Text(cell))
+		out.Values = append(out.Values, exact(cell))
+		out.Texts = append(out.Texts, Text(cell))
 	}
 	return json.Marshal(out)
 }

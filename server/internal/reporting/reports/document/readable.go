@@ -175,7 +175,8 @@ func grouped(cell any, decimals int) string {
 	if parts == nil {
 		return Text(cell)
 	}
-	whole, fraction := parts[2], parts[3]+strings.Repeat("0", max(decimals-len(parts[3]), 0))
+	whole := parts[2]
+	fraction := parts[3] + strings.Repeat("0", max(decimals-len(parts[3]), 0))
 	for at := len(whole) - 3; at > 0; at -= 3 {
 		whole = whole[:at] + "," + whole[at:]
 	}

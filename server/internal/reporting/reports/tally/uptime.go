@@ -56,7 +56,9 @@ func (u *Uptime) Exclude(parts []Period) {
 			p.From = end
 		}
 		if p.Length() > 0 {
-			u.ahead, u.excluded, end = append(u.ahead, p), u.excluded+p.Length(), p.Until
+			u.ahead = append(u.ahead, p)
+			u.excluded += p.Length()
+			end = p.Until
 		}
 	}
 }

@@ -48,7 +48,8 @@ func (c *conn) isReplay(p *packet.Publish) (replayed bool) {
 		return false
 	}
 	topic := maphash.String(b.seed, p.Topic)
-	first, soon := !b.seen[topic], time.Since(b.lastReplay) < replayPause
+	first := !b.seen[topic]
+	soon := time.Since(b.lastReplay) < replayPause
 	if len(b.seen) < maxBridgeTopics {
 		b.seen[topic] = true
 	}

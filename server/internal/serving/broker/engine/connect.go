@@ -84,7 +84,9 @@ func (c *conn) signIn(ctx context.Context, asked *packet.Connect) error {
 	if asked.Version == packet.V5 || asked.Clean {
 		terms.Expiry = min(seconds(asked.Properties, packet.SessionExpiry), terms.Expiry)
 	}
-	c.app, c.will, c.bridge = app, terms.Will, bridgeOf(asked)
+	c.app = app
+	c.will = terms.Will
+	c.bridge = bridgeOf(asked)
 	c.window = min(cmp.Or(int(asked.Properties.Number(packet.ReceiveMaximum)), maxWindow), maxWindow)
 	c.keepAlive = time.Duration(asked.KeepAlive) * 1500 * time.Millisecond // MQTT-3.1.2-22
 

@@ -126,7 +126,8 @@ func (l *loader) content() Message {
 }
 
 func (m *Message) detach() {
-	m.Payload, m.Properties = bytes.Clone(m.Payload), bytes.Clone(m.Properties)
+	m.Payload = bytes.Clone(m.Payload)
+	m.Properties = bytes.Clone(m.Properties)
 }
 
 func (l *loader) apply(o op) {

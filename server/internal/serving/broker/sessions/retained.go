@@ -19,7 +19,8 @@ func (st *State) Retains(topic string, payload []byte) bool {
 }
 
 func (st *State) checkRetain(m *Message) error {
-	count, size := st.counts.Retained+1, st.retainedBytes+m.size()
+	count := st.counts.Retained + 1
+	size := st.retainedBytes + m.size()
 	if old := st.retained.get(m.Topic); old != nil {
 		count, size = count-1, size-old.size()
 	}

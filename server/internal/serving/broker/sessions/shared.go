@@ -85,7 +85,8 @@ func (s *Session) reassign(d *delivery, canWait bool) bool {
 		return false
 	}
 
-	to, next := member.session, member.newDelivery(d.message)
+	to := member.session
+	next := member.newDelivery(d.message)
 	switch {
 	case to.conn == nil && (canWait || next.qos == 0):
 		return false

@@ -48,7 +48,8 @@ func (r *Reader) Summary(device model.Path) *apiv1.DeviceSummary {
 	out := &apiv1.DeviceSummary{Description: firstLine(cmp.Or(r.text(device, "description"), r.text(device, "platform")))}
 	_, out.Address = r.address(&c)
 	fields := r.fields(device, func(of role) bool { return of == roleModel || of == roleSerial || of == roleVersion })
-	out.Model, out.SerialNumber = r.deviceValue(device, fields, roleModel), r.deviceValue(device, fields, roleSerial)
+	out.Model = r.deviceValue(device, fields, roleModel)
+	out.SerialNumber = r.deviceValue(device, fields, roleSerial)
 	out.SoftwareVersion = r.deviceValue(device, fields, roleVersion)
 	if d := r.mqtt[device]; d != nil {
 		out.Address = d.address(device)

@@ -86,7 +86,8 @@ func (a *Archive) repeat(s *series, p Point) bool {
 		}
 	}
 	s.trail.Repeat(p.Time - s.until)
-	s.repeating, s.runsFrom = true, min(cmp.Or(s.runsFrom, p.Time), p.Time)
+	s.repeating = true
+	s.runsFrom = min(cmp.Or(s.runsFrom, p.Time), p.Time)
 	return true
 }
 
@@ -114,7 +115,8 @@ func (a *Archive) markDirty(s *series) {
 	if a.dirty == nil { // a flush took the list; growing it from nothing would allocate five times its size
 		a.dirty = make([]*series, 0, a.lastDirty+a.lastDirty/4)
 	}
-	s.dirty, a.dirty = true, append(a.dirty, s)
+	s.dirty = true
+	a.dirty = append(a.dirty, s)
 	a.lastDirty = len(a.dirty)
 }
 

@@ -46,7 +46,8 @@ func (a *Archive) Forecast(ctx context.Context) (f plan.Forecast, err error) {
 			}
 			f.Age[level] = f.Age[max(0, level-1)]
 			if oldest.First != 0 {
-				f.Known, f.Age[level] = true, max(f.Age[level], time.Duration(s.now-oldest.First)*time.Millisecond)
+				f.Known = true
+				f.Age[level] = max(f.Age[level], time.Duration(s.now-oldest.First)*time.Millisecond)
 			}
 		}
 

@@ -80,7 +80,8 @@ func (a *Archive) insertBatch(ctx context.Context, additions []Addition) (added 
 		if err != nil {
 			return 0, err
 		}
-		in.beforeEnd, in.hidden = in.points[0].Time <= v.Tail().Time, fill.HiddenBy(in.points, add.Through, stored)
+		in.beforeEnd = in.points[0].Time <= v.Tail().Time
+		in.hidden = fill.HiddenBy(in.points, add.Through, stored)
 		if n := len(stored); n > 0 && stored[n-1].Code == GapDeleted {
 			in.beforeEnd = true // the deleted points may already have been sent to copies and sinks
 		}

@@ -101,9 +101,11 @@ func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Resul
 	if r.Step != 0 {
 		err = v.Buckets(ctx, r, now, result)
 	} else if _, err = v.Reach(ctx, now, result); err == nil {
-		result.Points, r.Steps = scratch.found[:0], a.stepsOf(v, r)
+		result.Points = scratch.found[:0]
+		r.Steps = a.stepsOf(v, r)
 		err = a.visiblePoints(ctx, v, r, result)
-		scratch.found, result.Points = result.Points, copyInto(into, result.Points)
+		scratch.found = result.Points
+		result.Points = copyInto(into, result.Points)
 		err = cmp.Or(err, v.ApplyCadence(ctx, r, now, result))
 		v.Conversion.Points(result.Points)
 		result.SameTime = a.doubtfulSameTime(key, result.Points)
@@ -144,7 +146,8 @@ func (a *Archive) describe(v *disk.View, r Range, result *Result) {
 	if n := len(v.Spans); v.Bound {
 		result.Unit = v.Unit
 	} else if variable := disk.VariableOf(a.cfg.Tree, key); variable != nil {
-		result.Unit, result.Unrecorded = variable.Unit, v.Full && key.Via == "" && a.settings.Load().wants(key)
+		result.Unit = variable.Unit
+		result.Unrecorded = v.Full && key.Via == "" && a.settings.Load().wants(key)
 	} else if n > 0 {
 		result.Unit = v.Spans[n-1].Unit
 	}

@@ -41,7 +41,9 @@ type recorder struct {
 }
 
 func (r *recorder) init(a *Archive) {
-	r.Archive, r.wake, r.started = a, make(chan struct{}, 1), a.now()
+	r.Archive = a
+	r.wake = make(chan struct{}, 1)
+	r.started = a.now()
 	r.reader = a.cfg.Tree.NewReaderOn(r.wake)
 	_, r.jumped = a.cfg.LastJump()
 	r.leftOut = map[model.ContextID]leftOut{}

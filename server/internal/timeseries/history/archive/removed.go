@@ -102,7 +102,8 @@ func (a *Archive) eachStoredKey(ctx context.Context, below model.Path, note func
 			return nil
 		}
 		var text string
-		locator, prefix := disk.Locator{Tree: a.cfg.Tree}, below.String()
+		locator := disk.Locator{Tree: a.cfg.Tree}
+		prefix := below.String()
 		if below == model.Root {
 			prefix = ""
 		}

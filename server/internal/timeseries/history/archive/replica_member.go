@@ -226,12 +226,14 @@ func (m member) Scan(ctx context.Context, part *ship.Swept, from, until int64, l
 				if limit <= 0 && len(points) > 0 {
 					next = p.Time
 				} else if p.Time >= from {
-					points, limit = append(points, p), limit-p.Cost()
+					points = append(points, p)
+					limit -= p.Cost()
 				}
 				return next == 0
 			})
 			add := (&Addition{Key: &key, Points: points}).widened()
-			part.Key, part.Points = add.Key.Text(), convert[ship.Point](add.Points)
+			part.Key = add.Key.Text()
+			part.Points = convert[ship.Point](add.Points)
 			if err == nil {
 				part.Corrections, err = v.Corrections(ctx, from, cmp.Or(next, until))
 			}

@@ -118,7 +118,9 @@ func (c *Copy) restore(now time.Time) {
 		return false
 	})
 	if len(f.waiting) == 0 || now.Sub(f.opened) > restoreWithin {
-		f.outdated, f.waiting, f.image = f.outdated || len(f.waiting) > 0, nil, image{}
+		f.outdated = f.outdated || len(f.waiting) > 0
+		f.waiting = nil
+		f.image = image{}
 	}
 }
 
@@ -227,7 +229,8 @@ func (c *Copy) encode() ([]byte, error) {
 			for i := range variables {
 				variables[i] = storedOf(&l.schema.Variables[i])
 			}
-			numbers[l.schema], head.Schemas = len(head.Schemas), append(head.Schemas, variables)
+			numbers[l.schema] = len(head.Schemas)
+			head.Schemas = append(head.Schemas, variables)
 		}
 	}
 

@@ -126,7 +126,9 @@ func recorders(members []failover.Member) (keys []string) {
 
 // exchange runs x until ctx ends, with one puller for each other member.
 func (m *Member) exchange(ctx context.Context, x *exchange) {
-	x.peers, x.log, x.ended = m.peers, m.cfg.Log.Named("history"), ctx.Done()
+	x.peers = m.peers
+	x.log = m.cfg.Log.Named("history")
+	x.ended = ctx.Done()
 	m.mu.Lock()
 	m.current = x
 	m.mu.Unlock()

@@ -194,7 +194,8 @@ func (f *Feed) erase(ctx context.Context, ranges []*lateRange) error {
 	runs := make([]Run, len(ranges))
 	series := make([]*trackedSeries, len(ranges))
 	for i, r := range ranges {
-		runs[i], series[i] = f.runOf(r.trackedSeries, nil), r.trackedSeries
+		runs[i] = f.runOf(r.trackedSeries, nil)
+		series[i] = r.trackedSeries
 		runs[i].Deleted.From = r.from
 		runs[i].Deleted.Until = r.until
 		runs[i].Revision = r.deletion

@@ -85,7 +85,8 @@ type Job struct {
 
 func newJob(node *Node, id model.ContextID, options Options, pageLimit int) *Job {
 	f := &Job{Node: node, Options: options, pageLimit: pageLimit, pacers: map[string]*pacer{}}
-	f.positions.archive, f.positions.job = node.Archive, id.String()
+	f.positions.archive = node.Archive
+	f.positions.job = id.String()
 	node.open.Add(1)
 	return f
 }
@@ -157,7 +158,8 @@ func (f *Job) Round(ctx context.Context) (Progress, error) {
 		// While one source catches up, the others keep to their interval.
 		catchesUp := src.inPass || src.more || src.complete != src.began
 		if link := src.point.Link; !anyBehind || catchesUp || began.Sub(src.began).Abs() >= f.Every {
-			links[link], f.pacers[link] = append(links[link], src), cmp.Or(f.pacers[link], &pacer{limit: minPage})
+			links[link] = append(links[link], src)
+			f.pacers[link] = cmp.Or(f.pacers[link], &pacer{limit: minPage})
 		}
 	}
 

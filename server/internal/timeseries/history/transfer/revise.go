@@ -202,7 +202,8 @@ func (f *Job) readLate(ctx context.Context, src *source, pace *pacer) (failure s
 	for i, r := range ranges {
 		switch answer := &answers[i]; {
 		case answer.Failure != "" && answer.Failure != notFound:
-			failure, failed = answer.Failure, append(failed, new(*r))
+			failure = answer.Failure
+			failed = append(failed, new(*r))
 			r.from = r.until
 		case answer.Next == 0:
 			r.from = r.until

@@ -226,7 +226,9 @@ func (f *Job) replace(found []*trackedContext) {
 	f.count = 0
 	f.current = true
 	for _, c := range found {
-		f.contexts[c.Path], f.count, c.removed = c, f.count+len(c.series), time.Time{}
+		f.contexts[c.Path] = c
+		f.count += len(c.series)
+		c.removed = time.Time{}
 	}
 	for _, src := range f.sources {
 		for i, s := range src.queue {
@@ -253,7 +255,9 @@ func (f *Job) replace(found []*trackedContext) {
 		switch next := f.contexts[path]; {
 		case next == c:
 		case next == nil && f.needsFinalRead(c, f.sources[originOf(c)]):
-			f.contexts[path], found, f.current = c, append(found, c), false
+			f.contexts[path] = c
+			found = append(found, c)
+			f.current = false
 		default:
 			for _, s := range c.series {
 				s.context = nil

@@ -71,7 +71,8 @@ func metadataOf(m *metrics.Metric) *Metric {
 	case m.GetGauge() != nil:
 		described.Type, sent.Type = "gauge", otlptranslator.MetricTypeGauge
 	case m.GetSum().GetIsMonotonic():
-		described.Type, sent.Type = "counter", otlptranslator.MetricTypeMonotonicCounter
+		described.Type = "counter"
+		sent.Type = otlptranslator.MetricTypeMonotonicCounter
 		described.Name = buckets.StoredMetric(suffixed(sent.Name, "_total"))
 	case m.GetSum() != nil:
 		described.Type = "gauge"

@@ -110,7 +110,8 @@ func (b *Batch) addTimeSeries(message []byte, labels []Label) bool {
 		var s Sample
 		valid := field > 2 || visitFields(content, func(part protowire.Number, text []byte, number uint64) bool {
 			if part == 1 {
-				l.Name, s.Value = string(text), math.Float64frombits(number)
+				l.Name = string(text)
+				s.Value = math.Float64frombits(number)
 			} else if part == 2 {
 				l.Value, s.Time = string(text), int64(number)
 			}

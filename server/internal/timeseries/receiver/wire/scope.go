@@ -39,7 +39,8 @@ func (b *Batch) addResource(sent *metrics.ResourceMetrics, standard bool) {
 	origins := make([]origin, len(sent.GetScopeMetrics()))
 	for i, scope := range sent.GetScopeMetrics() {
 		origins[i] = origin{resource: r, scope: scopeLabels(scope)}
-		name, hash := origins[i].scope[0].Value, hashOf(origins[i].scope)
+		name := origins[i].scope[0].Value
+		hash := hashOf(origins[i].scope)
 		repeated[name] = repeated[name] || cmp.Or(scopes[name], hash) != hash
 		scopes[name] = hash
 		r.sender.Versions[name] = max(r.sender.Versions[name], origins[i].scope[1].Value)

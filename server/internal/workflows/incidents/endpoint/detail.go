@@ -161,7 +161,8 @@ func (v *view) steps(in *index.Stored) (steps []*apiv1.IncidentStep) {
 			step.Command = commandHere(in.Root, stored.Offer.Value)
 		}
 		if done != nil {
-			step.DoneBy, step.DoneAt = done.By, done.Order().String()
+			step.DoneBy = done.By
+			step.DoneAt = done.Order().String()
 		}
 		steps = append(steps, step)
 	}
@@ -175,20 +176,23 @@ func (v *view) alertMessage(m member) *apiv1.IncidentAlert {
 	}
 	a := v.live(m)
 	if a != nil {
-		shown.Path, shown.Label = a.Path.String(), cmp.Or(a.Label, m.Label)
+		shown.Path = a.Path.String()
+		shown.Label = cmp.Or(a.Label, m.Label)
 		shown.AcknowledgedBy = a.AcknowledgedBy
 	}
 
 	switch {
 	case m.End != nil:
-		shown.State, shown.EndedAt = m.End.Value, m.End.Written.String()
+		shown.State = m.End.Value
+		shown.EndedAt = m.End.Written.String()
 	case a == nil || a.Unknown:
 	case a.Active:
 		shown.State = "active"
 		shown.Severity = a.Severity.String()
 		shown.Message = a.Message
 	default:
-		shown.State, shown.EndedAt = lifecycle.Cleared, a.ClearedAt.String()
+		shown.State = lifecycle.Cleared
+		shown.EndedAt = a.ClearedAt.String()
 	}
 	return shown
 }

@@ -48,7 +48,8 @@ func (s *Server) Report(ctx context.Context, who access.Principal, id string, ne
 	}
 
 	e := by.stamped(in, entryOf(&news))
-	e.Written, e.Seen = cmp.Or(news.Time, e.Written), cmp.Or(news.Seen, e.Seen)
+	e.Written = cmp.Or(news.Time, e.Written)
+	e.Seen = cmp.Or(news.Seen, e.Seen)
 	e.Round = (&timeline.Record{Round: news.Reopened}).RoundOf(&e)
 	result, warnings, err := by.sendAll(ctx, in, e)
 	if len(warnings) > 0 && result.overruled == "" {

@@ -160,7 +160,8 @@ func (k *Keeper) run(ctx context.Context, by access.Principal, path model.Path, 
 		}
 
 		request = &q
-		started.Value, started.Targets = command.Text, k.targetsOf(command)
+		started.Value = command.Text
+		started.Targets = k.targetsOf(command)
 		return d.Write(started, k.now())
 	})
 	if err != nil || request == nil {

@@ -37,7 +37,9 @@ func Begin(opened Entry, severity model.Severity, alerts []*Alert, now model.Tim
 
 // Write adds an entry that is written at the incident's node, and so has seen all other entries.
 func (in *Incident) Write(e Entry, now model.Time) error {
-	e.Written, e.Seen, e.Round = now, in.Updated, in.RoundOf(&e)
+	e.Written = now
+	e.Seen = in.Updated
+	e.Round = in.RoundOf(&e)
 	return in.Add(e, now)
 }
 

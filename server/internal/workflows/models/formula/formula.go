@@ -154,13 +154,15 @@ func (f *Formula) bindInputs(root ast.Expr, earlier []Formula) (declared []cel.E
 			in := Input{Sort: Earlier, Text: e.AsIdent(), name: e.AsIdent()}
 			if i := slices.IndexFunc(earlier, func(f Formula) bool { return f.Name == in.Text }); i >= 0 && !slices.Contains(f.Inputs, in) {
 				t := map[model.Type]*cel.Type{model.TypeFloat64: cel.DoubleType, model.TypeBool: cel.BoolType, model.TypeString: cel.StringType}
-				f.Inputs, declared = append(f.Inputs, in), append(declared, cel.Variable(in.name, t[earlier[i].Type]))
+				f.Inputs = append(f.Inputs, in)
+				declared = append(declared, cel.Variable(in.name, t[earlier[i].Type]))
 			}
 		case e.Kind() == ast.CallKind && !e.AsCall().IsMemberFunction() && inputTypes[e.AsCall().FunctionName()] != nil:
 			var in Input
 			in, err = inputOf(e.AsCall())
 			in.name = fmt.Sprintf("@input%d", len(f.Inputs))
-			f.Inputs, declared = append(f.Inputs, in), append(declared, cel.Variable(in.name, inputTypes[in.Sort]))
+			f.Inputs = append(f.Inputs, in)
+			declared = append(declared, cel.Variable(in.name, inputTypes[in.Sort]))
 			e.SetKindCase(factory.NewIdent(e.ID(), in.name))
 		}
 	}))

@@ -82,7 +82,8 @@ func termOf(e ast.Expr, named map[string]*term) *term {
 		loop := e.AsComprehension()
 		outerItem := named[loop.IterVar()]
 		outerResult := named[loop.AccuVar()]
-		named[loop.IterVar()], named[loop.AccuVar()] = termOf(loop.IterRange(), named), &term{}
+		named[loop.IterVar()] = termOf(loop.IterRange(), named)
+		named[loop.AccuVar()] = &term{}
 		result := termOf(loop.LoopStep(), named).root()
 		named[loop.IterVar()], named[loop.AccuVar()] = outerItem, outerResult
 		if result != nil && len(result.inputs) > 0 {
@@ -103,7 +104,8 @@ func termOfCall(call ast.CallExpr, parts []*term) *term {
 	case operators.Add, operators.Subtract, "sum":
 		t := join(parts...)
 		if t != nil && (name == "sum" || call.Args()[1].Kind() != ast.ListKind) { // not a concatenation
-			t.added, t.shifted = true, t.shifted || slices.Contains(parts, nil)
+			t.added = true
+			t.shifted = t.shifted || slices.Contains(parts, nil)
 		}
 		return t
 	case "avg", "min", "max", "abs", "round", "floor", "double", operators.Negate:

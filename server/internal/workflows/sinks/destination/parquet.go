@@ -78,7 +78,8 @@ func parquetSchema(layout Layout) *parquet.Schema {
 	}
 	group, order := parquet.Group{}, map[string]int{}
 	for i, c := range layout {
-		group[c.Name], order[c.Name] = parquet.Optional(nodes[c.Type]), i
+		group[c.Name] = parquet.Optional(nodes[c.Type])
+		order[c.Name] = i
 	}
 	fields := group.Fields()
 	slices.SortFunc(fields, func(a, b parquet.Field) int { return order[a.Name()] - order[b.Name()] })

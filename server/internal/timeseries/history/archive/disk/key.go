@@ -96,7 +96,8 @@ func ParseKey(text string) (k Key, err error) {
 			return k, err
 		}
 	}
-	k.Kind, k.Via = parts[1], strings.Join(parts[min(4, len(parts)):], "")
+	k.Kind = parts[1]
+	k.Via = strings.Join(parts[min(4, len(parts)):], "")
 	k.Type, err = model.ParseType(parts[2])
 	return k, err
 }

@@ -252,7 +252,8 @@ func (l level[T]) rebuild(ctx context.Context, tx *Tx, s *Series, from, through 
 			return nil
 		}
 		more, err := l.rows(tx.DB, b)
-		rows, taken = append(rows, more...), append(taken, *b)
+		rows = append(rows, more...)
+		taken = append(taken, *b)
 		return err
 	})
 	if errors.Is(err, codec.ErrDamaged) {

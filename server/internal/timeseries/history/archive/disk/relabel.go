@@ -70,7 +70,8 @@ func (r *Relabeler) Store(points []Point, corrections []codec.Correction) (range
 // whole backlog needs only one range.
 func (r *Relabeler) rangeAround(at int64, before, after []Point) codec.UnitRange {
 	spans := r.View.Spans
-	u, i := codec.UnitRange{From: r.View.Expired + 1, Unit: r.Present}, unitAt(spans, at)
+	u := codec.UnitRange{From: r.View.Expired + 1, Unit: r.Present}
+	i := unitAt(spans, at)
 	if i > 0 {
 		u.From = max(u.From, spans[i].Time)
 	}

@@ -183,7 +183,8 @@ func (tx *Tx) updateRollups(ctx context.Context, s Series, t model.Type, added, 
 				n++
 			}
 			span, periods := l, Periods{Step: l.Step}
-			span.from, span.Until = periods.Start(run[0].Time), min(periods.End(run[n-1].Time), l.Until)
+			span.from = periods.Start(run[0].Time)
+			span.Until = min(periods.End(run[n-1].Time), l.Until)
 			err = tx.updateRollupSpan(ctx, s, t, span, r.KeptFrom, between(added, span.from, span.Until), between(removed, span.from, span.Until))
 			run = run[n:]
 		}

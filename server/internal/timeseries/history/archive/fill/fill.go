@@ -69,7 +69,8 @@ func (f *Filling) Place(readings []Reading) (placed []Reading) {
 		case !clash && r.IsGap():
 			placed = append(placed, r)
 		case !clash, r.Live: // a repeat that is the live value still ends a silence
-			taken[r.Time], placed = r.Point, append(placed, r)
+			taken[r.Time] = r.Point
+			placed = append(placed, r)
 			if !clash {
 				f.Fresh++
 			}

@@ -45,7 +45,8 @@ func Rate(samples, hours Blocks, numeric bool, now int64) (bytesPerDay [Levels]f
 		if hours.Rows >= 24 {
 			rollup = cost(hours, 7*min(24, perDay))
 		}
-		bytesPerDay[Hours], bytesPerDay[Days] = min(24, perDay)*rollup, min(1, perDay)*(rollup+timesOfRollup)
+		bytesPerDay[Hours] = min(24, perDay) * rollup
+		bytesPerDay[Days] = min(1, perDay) * (rollup + timesOfRollup)
 	}
 	return bytesPerDay
 }

@@ -39,7 +39,8 @@ func (c *Collector) Add(b *Bucket) {
 		c.Add(&early)
 		c.Add(&late)
 	default:
-		c.buckets, c.end = append(c.buckets, *b), c.End(b.Begin)
+		c.buckets = append(c.buckets, *b)
+		c.end = c.End(b.Begin)
 		c.buckets[len(c.buckets)-1].Time = c.Start(b.Begin)
 	}
 }

@@ -34,7 +34,8 @@ func (d *Deletion) IsErasure() bool { return strings.HasPrefix(d.Key, erasureMar
 
 // Erases reports whether an erasure includes a series.
 func (d *Deletion) Erases(identity [16]byte) bool {
-	list, wanted := d.Key[len(erasureMark):], hex.EncodeToString(identity[:])
+	list := d.Key[len(erasureMark):]
+	wanted := hex.EncodeToString(identity[:])
 	_, found := sort.Find(len(list)/identityText, func(i int) int { return strings.Compare(wanted, list[i*identityText:][:identityText]) })
 	return found
 }

@@ -176,7 +176,8 @@ func (l *Log) Cut() (store func(context.Context, SQL) error, done func(error)) {
 		if l.pending.oldest != 0 {
 			p.drop(l.pending.oldest)
 		}
-		p.Cursors, p.points = append(p.Cursors, l.pending.Cursors...), p.points+len(l.pending.Cursors)/8
+		p.Cursors = append(p.Cursors, l.pending.Cursors...)
+		p.points += len(l.pending.Cursors) / 8
 		l.pending = p
 	}
 }

@@ -21,7 +21,9 @@ func Reconcile(own, incoming []Point, stopped uint16, isGap, isRemoved func(Poin
 			side = 1
 		default:
 			if p = own[0]; isGap(p) && !isGap(incoming[0]) {
-				p, obsolete, side = incoming[0], append(obsolete, p.Time), 1
+				obsolete = append(obsolete, p.Time)
+				p = incoming[0]
+				side = 1
 			}
 			own, incoming = own[1:], incoming[1:]
 		}

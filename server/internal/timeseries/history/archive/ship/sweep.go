@@ -142,7 +142,8 @@ func (e *exporter) addLate(ctx context.Context, since int64) (oldest map[[16]byt
 		var row Late
 		return eachRow(ctx, db, "SELECT identity, oldest, cut FROM replica_late WHERE cut >= ?", []any{since}, []any{&identity, &row.Oldest, &row.Cut}, func() bool {
 			copy(row.Identity[:], identity)
-			oldest[row.Identity], e.page.Late = row.Oldest, append(e.page.Late, row)
+			oldest[row.Identity] = row.Oldest
+			e.page.Late = append(e.page.Late, row)
 			return true
 		})
 	})
