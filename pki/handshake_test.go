@@ -303,7 +303,8 @@ func TestOwnIDOnly(t *testing.T) {
 	}
 }
 
-// TestAPIListener: no link or member certificate means anything to it, and a link dialler at its port is told which port it wants.
+// TestAPIListener checks that the API listener ignores link and member certificates, and that a link
+// dialler at its port is told which port to use.
 func TestAPIListener(t *testing.T) {
 	s := newScene(t, "link")
 	leaf, err := s.acceptor.APILeaf([]string{"localhost"}, LeafConfig{Clock: s.accept.Clock})

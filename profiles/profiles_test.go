@@ -237,8 +237,7 @@ func TestRegistry(t *testing.T) {
 	}
 }
 
-// FuzzParse: whatever a file holds, the answer is a profile that makes a valid schema, or problems.
-// TestExtensions: .yml is read like .yaml, and two files of one name are reported.
+// TestExtensions checks that .yml is read like .yaml, and that two files with one name are reported.
 func TestExtensions(t *testing.T) {
 	dir := t.TempDir()
 	for file, title := range map[string]string{"short.yml": "Short", "upper.YAML": "Upper", "both.yml": "Second", "both.yaml": "First"} {
@@ -266,6 +265,7 @@ func TestHealthOfAnotherKind(t *testing.T) {
 	}
 }
 
+// FuzzParse checks that any file gives either a profile with a valid schema, or problems.
 func FuzzParse(f *testing.F) {
 	f.Add([]byte(good))
 	files, _ := filepath.Glob("testdata/broken/*.yaml")

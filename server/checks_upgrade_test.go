@@ -15,8 +15,8 @@ import (
 	"banyan/store"
 )
 
-// TestUpgradedNodeHasQuietChecks starts a node without /checks, as an earlier release leaves it, and
-// then one whose user has a folder of that name.
+// TestHeavyUpgradedNodeHasQuietChecks starts a node without /checks, as an earlier release leaves it,
+// and then one whose user has a folder of that name.
 func TestHeavyUpgradedNodeHasQuietChecks(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -10,7 +10,8 @@ import (
 	"banyan/rest"
 )
 
-// TestTenantReadsNoAuditEntries: the events named act tell the provider's names, addresses and rules.
+// TestTenantReadsNoAuditEntries guards the events named act, which reveal the provider's names,
+// addresses and rules.
 func TestTenantReadsNoAuditEntries(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

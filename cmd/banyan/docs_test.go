@@ -17,11 +17,13 @@ import (
 	"banyan/internal/needs"
 )
 
-// TestDocs does what the documentation says: each page from top to bottom, in a shell of its own, on a network of its own where every port is free.
+// TestDocs runs the examples in the documentation: each page from top to bottom, in its own shell
+// and on its own network, where every port is free.
 //
-//   - Of a block called `console` each line that begins with "$ " is done, up to the next one; the lines behind it are what it prints, where "..."
-//     stands for any text, and alone on a line for any lines. It succeeds, unless a line begins with "banyan:".
-//   - A block called by a language and a file's name (`yaml meter.yaml`) is that file.
+//   - In a `console` block, each line that begins with "$ " is a command. The lines up to the next
+//     one are its expected output, where "..." matches any text, or any lines if it stands alone.
+//     The command must succeed, unless an output line begins with "banyan:".
+//   - A block labelled with a language and a file name (`yaml meter.yaml`) creates that file.
 //   - A comment that begins with "test" holds commands that readers need not see.
 func TestDocs(t *testing.T) {
 	needs.Time(t)

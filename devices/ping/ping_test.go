@@ -264,7 +264,8 @@ func TestDeadNeighboursHoldUpNobody(t *testing.T) {
 	polls.Wait()
 }
 
-// TestNames: names are resolved to the family that is wanted, and one that does not exist is told.
+// TestNames checks that names resolve to the requested address family, and that an unknown name is
+// reported.
 func TestNames(t *testing.T) {
 	needs.Root(t)
 	p := devicetest.Poll(t, New(), with("localhost", devices.Settings{"family": model.String("ipv4")}))

@@ -159,7 +159,7 @@ func TestBrokenAgents(t *testing.T) {
 	for name, c := range map[string]struct {
 		change  func(a *agent)
 		kind    model.ErrorKind // of the poll's error
-		says    string          // the error, or problems where wellKind is given
+		says    string          // in the error, or in problems if problem is set
 		problem bool
 	}{
 		"walks in circles": {func(a *agent) {

@@ -126,7 +126,8 @@ func (g generator) nearly(i int) record {
 	return r
 }
 
-// TestGeneratedDevices does as TestGenerated with what vendors make of RFC 3164, which no other parser reads without being told whose it is.
+// TestGeneratedDevices is TestGenerated for vendors' variants of RFC 3164, which no other parser
+// reads without knowing the vendor.
 func TestGeneratedDevices(t *testing.T) {
 	for name, make := range map[string]func(generator, int) record{
 		"router": generator.router, "firewall": generator.firewall, "nexus": generator.nexus, "nearly": generator.nearly,

@@ -52,7 +52,8 @@ func TestRootsRotateWhilePeersAreAway(t *testing.T) {
 		}
 	}
 
-	// Both neighbours of north are away: one that dials it, killed, and one that it dials, standing still.
+	// Both peers of north are offline: the one that dials it is killed, and the one that it dials is
+	// suspended.
 	berlin, hq := tr.pid("berlin"), tr.pid("hq")
 	tr.kill(berlin)
 	tr.signal(hq, syscall.SIGSTOP)
