@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -245,5 +246,36 @@ func TestClockWasAhead(t *testing.T) {
 		}
 	}); err != nil || tried != 2 {
 		t.Errorf("a rule is tried on %d of 2 events: %v", tried, err)
+	}
+}
+
+// TestRulesAdvanceAfterTheClockWasSetBack: rules see an event with the time of its arrival, but must
+// resume from its stored key, which is later. Otherwise a pause makes them read the same events again.
+func TestRulesAdvanceAfterTheClockWasSetBack(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	n := makeNode(t, "berlin")
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
+	n.makeRule("none", map[string]any{"when": `name == "other"`, "by": "source", "window": time.Hour, "message": "{source}"})
+	r := n.idle("berlin")
+	r.begins()
+	r.finds("at the start")
+
+	log, ahead := r.node.logs.All[model.LogEvent], time.Hour
+	log.Now = func() time.Time { return time.Now().Add(ahead) }
+	r.tells("/devices/hall", "a x")
+	ahead = 0
+	r.tells("/devices/hall", "b x")
+
+	// A read that has taken more than a second pauses after its first event.
+	for read, wantMore := range []bool{true, true, false} {
+		delay := sync.OnceFunc(func() { time.Sleep(1100 * time.Millisecond) })
+		r.Now = func() time.Time {
+			delay()
+			return time.Now()
+		}
+		if more, err := r.ReadOn(t.Context()); err != nil || more != wantMore {
+			t.Fatalf("read %d of two events: more is %v, with the error %v", read+1, more, err)
+		}
 	}
 }

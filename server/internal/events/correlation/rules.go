@@ -168,7 +168,8 @@ func (r *RuleRunner) ReadOn(ctx context.Context) (more bool, err error) {
 		}
 		clock := r.checkClock()
 		for i := range page.Events {
-			key, e := page.Events[i].Key, r.withArrivalKey(&page.Events[i], clock)
+			key := page.Events[i].Key // the stored one, which withArrivalKey may replace
+			e := r.withArrivalKey(&page.Events[i], clock)
 			if key > r.logs[model.LogEvent].Before {
 				if err := r.applyDowntime(ctx); r.isFull() {
 					return false, err
