@@ -78,7 +78,7 @@ func (*rig) wants(seriesKey) bool                          { return true }
 func (*rig) rules() any                                    { return nil }
 func (*rig) begin(context.Context, []*trackedSeries) error { return nil }
 func (*rig) erase(context.Context, []*lateRange) error     { return nil }
-func (*rig) finishPass(context.Context, *source) error         { return nil }
+func (*rig) finishPass(context.Context, *source) error     { return nil }
 func (r *rig) amend(ctx context.Context, all []page) error { return r.take(ctx, all) }
 
 func (r *rig) take(_ context.Context, pages []page) error {
