@@ -32,7 +32,7 @@ type Commits struct {
 	Room      func([]store.Change) error // refuses commits that exceed a resource limit
 	committed func([]store.Change)       // called with the changes of each confirmed commit
 
-	mu        sync.Mutex // serializes notifying the observers
+	Mu        sync.Mutex // serializes notifying the observers; exported because releases have server.Commits.Mu
 	seen      uint64     // change number up to which the observers were notified
 	observers []Observer
 }
@@ -100,8 +100,8 @@ func (c *Commits) Observe(o Observer) { c.observers = append(c.observers, o) }
 
 // Tell notifies the observers of all changes that they have not seen.
 func (c *Commits) Tell() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+	c.Mu.Lock()
+	defer c.Mu.Unlock()
 	d := c.Tree.ChangesSince(c.seen, 1<<31-1, Own)
 	c.seen = d.Through
 	if len(d.Contexts) == 0 && len(d.Tombstones) == 0 {
@@ -112,10 +112,4 @@ func (c *Commits) Tell() {
 	}
 	// Wake waiters again: any that the tree change woke may have used the old rights.
 	c.Pulse.Kick()
-}
-
-// PauseObservers delays the observers' notifications until resume is called. It is for tests.
-func (c *Commits) PauseObservers() (resume func()) {
-	c.mu.Lock()
-	return c.mu.Unlock
 }
