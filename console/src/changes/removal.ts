@@ -1,6 +1,6 @@
 // What is said before and after a removal.
 import { listChanges } from '../api/changes';
-import { openDialog, toast, toastFailure, type ToastAction } from '../state/overlays.svelte';
+import { loadDialog, toast, type ToastAction } from '../state/overlays.svelte';
 
 /** The kinds whose removal a node never undoes: neverUndone in server/internal/admin/changes. */
 const FINAL =
@@ -18,11 +18,7 @@ async function undoAction(path: string, isSelection: boolean): Promise<ToastActi
   if (!change?.id || change.cannot_undo || isEarlier) return undefined;
 
   const scope = { id: change.batch ?? change.id, path: isSelection ? undefined : path };
-  const run = () =>
-    import('./UndoDialog.svelte').then(
-      (loaded) => openDialog(loaded.default, { ...scope, verb: 'Restore' }),
-      toastFailure,
-    );
+  const run = () => loadDialog(import('./UndoDialog.svelte'), { ...scope, verb: 'Restore' });
   return { label: 'Undo', run };
 }
 

@@ -3,7 +3,6 @@
   import type { Context } from '../api/types';
   import { lossesOf, previewPurge, purge } from '../api/withdrawal';
   import { toastRemoved, undoOutlook } from '../changes/removal';
-  import DrillDialog from '../device/DrillDialog.svelte';
   import { isFailing, worst, type Faults } from '../device/faults.svelte';
   import Identity from '../device/Identity.svelte';
   import { BACNET_OBJECT, isDevice } from '../device/layout';
@@ -13,19 +12,11 @@
   import CallDialog from '../forms/CallDialog.svelte';
   import ConfirmEdit from '../forms/ConfirmEdit.svelte';
   import CreateDialog from '../forms/CreateDialog.svelte';
-  import HandoverDialog from '../forms/HandoverDialog.svelte';
-  import MoveSiteDialog from '../forms/MoveSiteDialog.svelte';
-  import RelinkSiteDialog from '../forms/RelinkSiteDialog.svelte';
-  import RenameDialog from '../forms/RenameDialog.svelte';
-  import RetireDialog from '../forms/RetireDialog.svelte';
-  import NetworkTestDialog from '../forms/support/NetworkTestDialog.svelte';
-  import ReachDialog from '../forms/support/ReachDialog.svelte';
-  import SupportDialog from '../forms/support/SupportDialog.svelte';
   import MaintenanceButton from '../maintenance/MaintenanceButton.svelte';
   import MaintenanceNotice from '../maintenance/MaintenanceNotice.svelte';
   import { alerts } from '../state/alerts.svelte';
   import { useCheckNodes } from '../state/checks.svelte';
-  import { openDialog, toast, toastFailure } from '../state/overlays.svelte';
+  import { loadDialog, openDialog, toast, toastFailure } from '../state/overlays.svelte';
   import { useSites } from '../state/overview.svelte';
   import { route } from '../state/route.svelte';
   import { session } from '../state/session.svelte';
@@ -35,7 +26,6 @@
   import Status from '../ui/Status.svelte';
   import Time from '../ui/Time.svelte';
   import { mayAccept, mayOverride } from '../views/checks/accept';
-  import DownDelayDialog from '../views/checks/DownDelayDialog.svelte';
   import { copyDevice } from '../views/devices/copy';
 
   interface Props {
@@ -98,7 +88,7 @@
       : undefined;
   });
 
-  const drill = () => drills && openDialog(DrillDialog, { path, name, checks: drills.path });
+  const drill = () => drills && loadDialog(import('../device/DrillDialog.svelte'), { path, name, checks: drills.path });
 
   async function removeIt() {
     await remove(path);
@@ -118,7 +108,7 @@
   }
 
   async function renameSite() {
-    openDialog(RenameDialog, { context: await describe(join(path, 'system')) });
+    loadDialog(import('../forms/RenameDialog.svelte'), { context: await describe(join(path, 'system')) });
   }
 
   function addBelow() {
@@ -153,35 +143,55 @@
       list.push({ label: 'Rename site…', icon: 'edit', run: () => renameSite().catch(toastFailure) });
     if (site?.path === path && site.via?.length === 1 && session.can('/mounts', 'administer'))
       list.push(
-        { label: 'Move site…', icon: 'edit', run: () => openDialog(MoveSiteDialog, { path, name }) },
-        { label: 'Move below a region…', icon: 'link', run: () => openDialog(RelinkSiteDialog, { path, name }) },
-        { label: 'Retire site…', icon: 'remove', run: () => openDialog(RetireDialog, { path, name }) },
+        {
+          label: 'Move site…',
+          icon: 'edit',
+          run: () => loadDialog(import('../forms/MoveSiteDialog.svelte'), { path, name }),
+        },
+        {
+          label: 'Move below a region…',
+          icon: 'link',
+          run: () => loadDialog(import('../forms/RelinkSiteDialog.svelte'), { path, name }),
+        },
+        {
+          label: 'Retire site…',
+          icon: 'remove',
+          run: () => loadDialog(import('../forms/RetireDialog.svelte'), { path, name }),
+        },
       );
     const root = site?.path ?? '/';
     const supports = session.can(join(root, 'system'), 'administer');
     if (supports && (root === path || context?.kind === 'node')) {
       const of = site ? sites.title(site) : session.nodeName;
-      list.push({ label: 'Support…', icon: 'desk', run: () => openDialog(SupportDialog, { root, name: of }) });
+      list.push({
+        label: 'Support…',
+        icon: 'desk',
+        run: () => loadDialog(import('../forms/support/SupportDialog.svelte'), { root, name: of }),
+      });
     }
     if (supports && context && isDevice(context))
       list.push({
         label: 'Test the network…',
         icon: 'discover',
-        run: () => openDialog(NetworkTestDialog, { root, path, name }),
+        run: () => loadDialog(import('../forms/support/NetworkTestDialog.svelte'), { root, path, name }),
       });
     if (reachedBy)
       list.push({
         label: 'Reach…',
         icon: 'tunnel',
-        run: () => openDialog(ReachDialog, { path, name, node: reachedBy }),
+        run: () => loadDialog(import('../forms/support/ReachDialog.svelte'), { path, name, node: reachedBy }),
       });
     if (drills) list.push({ label: 'Start a drill…', icon: 'alerts', run: drill });
     if (!context || !session.can(path, 'configure')) return list;
     const node = isDevice(context) && checkNodes.at(path).find((one) => mayOverride(one, path));
-    const longer = () => node && openDialog(DownDelayDialog, { node, path, name });
+    const longer = () => node && loadDialog(import('../views/checks/DownDelayDialog.svelte'), { node, path, name });
     if (node) list.push({ label: 'Give this device longer…', icon: 'shelve', run: longer });
     const rename = context.kind === 'node' ? 'Rename site…' : 'Rename or move…';
-    list.push({ label: rename, icon: 'edit', run: () => openDialog(RenameDialog, { context }) });
+    list.push({
+      label: rename,
+      icon: 'edit',
+      run: () => loadDialog(import('../forms/RenameDialog.svelte'), { context }),
+    });
     if (context.kind === 'node' && context.via?.length) return list;
     if (isDevice(context))
       list.push({ label: 'Copy device…', icon: 'copy', run: () => copyDevice(context, site?.path ?? '/') });
@@ -189,9 +199,13 @@
       list.push({
         label: 'Hand over to another site…',
         icon: 'edit',
-        run: () => openDialog(HandoverDialog, { path, name, root: site?.path ?? '/' }),
+        run: () => loadDialog(import('../forms/HandoverDialog.svelte'), { path, name, root: site?.path ?? '/' }),
       });
-    list.push({ label: 'Edit tags…', icon: 'tag', run: () => openDialog(RenameDialog, { context, tagsOnly: true }) });
+    list.push({
+      label: 'Edit tags…',
+      icon: 'tag',
+      run: () => loadDialog(import('../forms/RenameDialog.svelte'), { context, tagsOnly: true }),
+    });
     if (['folder', 'devices', 'rules', 'channels'].includes(context.kind))
       list.push({ label: 'Add below…', icon: 'add', run: addBelow });
     const provides =

@@ -2,9 +2,8 @@
 import { ask, find, kinds, ownKinds, records } from '../api/tree';
 import type { Control } from '../api/types';
 import { base, join, title } from '../format/paths';
-import { openDialog } from '../state/overlays.svelte';
+import { loadDialog, openDialog } from '../state/overlays.svelte';
 import { session } from '../state/session.svelte';
-import UserDialog from '../views/admin/UserDialog.svelte';
 import CreateDialog from './CreateDialog.svelte';
 import { relativeTo, treeOf } from './paths';
 
@@ -81,8 +80,7 @@ async function contexts({ kinds: wanted = [], syntax }: Control, site: string, s
 }
 
 async function create(noun: string, site: string, folder: string, names: string[], done: (path: string) => void) {
-  if (folder === '/users' && site === '/') return openDialog(UserDialog, { done });
-  if (folder === '/rotas')
-    return openDialog((await import('../views/oncall/RotaDialog.svelte')).default, { at: site, done });
+  if (folder === '/users' && site === '/') return loadDialog(import('../views/admin/UserDialog.svelte'), { done });
+  if (folder === '/rotas') return loadDialog(import('../views/oncall/RotaDialog.svelte'), { at: site, done });
   openDialog(CreateDialog, { noun, site, folder, accepts: ({ name }) => names.includes(name), done });
 }

@@ -2,13 +2,12 @@
 <script lang="ts">
   import { Resource } from '../api/resource.svelte';
   import { find, readExisting } from '../api/tree';
-  import { openDialog } from '../state/overlays.svelte';
+  import { loadDialog } from '../state/overlays.svelte';
   import { useSites } from '../state/overview.svelte';
   import { preferences } from '../state/preferences.svelte';
   import { route } from '../state/route.svelte';
   import Icon from '../ui/Icon.svelte';
   import { addDevice, addMail } from '../views/admin/sections';
-  import UserDialog from '../views/admin/UserDialog.svelte';
 
   const sites = useSites();
   const count = async (path: string, kind: string, signal: AbortSignal) =>
@@ -22,7 +21,11 @@
   const steps = $derived([
     { label: 'Monitor something', done: sites.all.some((site) => site.devices), run: () => addDevice() },
     { label: 'Get alerts by mail', done: state.value?.routes, run: () => addMail() },
-    { label: 'Add a colleague', done: Number(state.value?.users) > 1, run: () => openDialog(UserDialog, {}) },
+    {
+      label: 'Add a colleague',
+      done: Number(state.value?.users) > 1,
+      run: () => loadDialog(import('../views/admin/UserDialog.svelte'), {}),
+    },
     { label: 'Turn on backups', done: state.value?.backups, run: () => route.go(route.to('backup')) },
   ]);
 

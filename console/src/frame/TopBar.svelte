@@ -4,7 +4,7 @@
   import { offsetName, timeOfDay } from '../format/time';
   import { alerts } from '../state/alerts.svelte';
   import { clock } from '../state/clock.svelte';
-  import { openDialog, toastFailure } from '../state/overlays.svelte';
+  import { loadDialog, openDialog, toastFailure } from '../state/overlays.svelte';
   import { useSites } from '../state/overview.svelte';
   import { toggleTheme } from '../state/preferences.svelte';
   import { route } from '../state/route.svelte';
@@ -14,7 +14,6 @@
   import Icon from '../ui/Icon.svelte';
   import Mark from '../ui/Mark.svelte';
   import Menu, { type MenuItem } from '../ui/Menu.svelte';
-  import PasswordDialog from '../views/admin/PasswordDialog.svelte';
   import Palette from './Palette.svelte';
   import Silence from './Silence.svelte';
   import { enterWall } from './wall';
@@ -37,7 +36,11 @@
   const topic = $derived(`view/${route.view}`);
   const account: MenuItem[] = [
     { label: 'Your account', icon: 'user', run: () => route.go(route.to('account')) },
-    { label: 'Change password…', icon: 'key', run: () => openDialog(PasswordDialog, {}) },
+    {
+      label: 'Change password…',
+      icon: 'key',
+      run: () => loadDialog(import('../views/admin/PasswordDialog.svelte'), {}),
+    },
     { label: 'Switch theme', icon: 'theme', run: toggleTheme },
     { label: 'Time zone…', icon: 'calendar', run: chooseZone },
     { label: 'Help', icon: 'help', run: () => window.open(helpOn(topic)) },

@@ -1,15 +1,12 @@
 import { openManual } from '../api/help';
 import { toggleSound } from '../state/alarm.svelte';
-import { openDialog, toastFailure } from '../state/overlays.svelte';
+import { loadDialog, toastFailure } from '../state/overlays.svelte';
 import { toggleTheme } from '../state/preferences.svelte';
 import { route } from '../state/route.svelte';
 import { session } from '../state/session.svelte';
 import type { IconName } from '../ui/icons';
-import PasswordDialog from '../views/admin/PasswordDialog.svelte';
 import { addAnything, addDevice, addMail, addRota, defineAlert } from '../views/admin/sections';
-import UserDialog from '../views/admin/UserDialog.svelte';
 import { mayAddProbe } from '../views/network/probes';
-import ProbeWizard from '../views/network/ProbeWizard.svelte';
 import { MENU } from './views';
 import { enterWall } from './wall';
 
@@ -24,16 +21,10 @@ export interface Command {
   run: () => unknown;
 }
 
-/** The dialog's code is fetched on demand, which keeps the first page small. */
-async function importDevices() {
-  const { default: ImportDialog } = await import('../views/devices/ImportDialog.svelte');
-  openDialog(ImportDialog, { site: '/' });
-}
-
-async function scanForDevices() {
-  const { default: ScanDialog } = await import('../views/devices/ScanDialog.svelte');
-  openDialog(ScanDialog, { site: '/' });
-}
+const scanForDevices = () => loadDialog(import('../views/devices/ScanDialog.svelte'), { site: '/' });
+const importDevices = () => loadDialog(import('../views/devices/ImportDialog.svelte'), { site: '/' });
+const addProbe = () => loadDialog(import('../views/network/ProbeWizard.svelte'), {});
+const changePassword = () => loadDialog(import('../views/admin/PasswordDialog.svelte'), {});
 
 /** What the palette offers this user, given the paths of the remote sites. */
 export function commands(sites: string[]): Command[] {
@@ -58,22 +49,22 @@ export function commands(sites: string[]): Command[] {
     ],
     [session.can('/rotas', 'configure'), 'Add a rota', 'oncall', () => addRota(), 'new on-call oncall schedule shift'],
     [true, 'Report on uptime', 'reports', () => route.go(route.to('reports')), 'sla availability monthly pdf'],
-    [configures, 'Scan for devices', 'search', () => scanForDevices().catch(toastFailure), 'discover subnet network'],
-    [configures, 'Import devices from a spreadsheet', 'upload', () => importDevices().catch(toastFailure)],
+    [configures, 'Scan for devices', 'search', scanForDevices, 'discover subnet network'],
+    [configures, 'Import devices from a spreadsheet', 'upload', importDevices],
     [configures, 'Define an alert', 'alerts', () => defineAlert(), 'add new alarm trigger threshold limit'],
-    [mayAddProbe(sites), 'Add a probe', 'node', () => openDialog(ProbeWizard, {}), 'new remote site agent proxy'],
+    [mayAddProbe(sites), 'Add a probe', 'node', addProbe, 'new remote site agent proxy'],
     [
       session.can('/users', 'administer'),
       'Add a user',
       'users',
-      () => openDialog(UserDialog, {}),
+      () => loadDialog(import('../views/admin/UserDialog.svelte'), {}),
       'new invite colleague account',
     ],
     [session.can('/', 'configure'), 'Add a context of any kind', 'add', addAnything],
     [true, 'Wall mode', 'wall', enterWall],
     [true, 'Switch between dark and light theme', 'theme', toggleTheme],
     [true, 'Turn the alert sound on or off', 'sound', toggleSound],
-    [true, 'Change your password', 'key', () => openDialog(PasswordDialog, {})],
+    [true, 'Change your password', 'key', changePassword],
     [true, 'Help: open the manual', 'help', () => openManual()],
     [true, 'Sign out', 'signOut', () => session.signOut().catch(toastFailure)],
   ];

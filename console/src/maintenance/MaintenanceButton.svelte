@@ -1,16 +1,12 @@
 <!-- Puts devices, sites or the subjects of alerts into maintenance. `label` says what they are. -->
 <script lang="ts">
-  import { openDialog, toastFailure } from '../state/overlays.svelte';
+  import { loadDialog } from '../state/overlays.svelte';
   import { session } from '../state/session.svelte';
   import Icon from '../ui/Icon.svelte';
 
   let { paths, label }: { paths: string[]; label?: string } = $props();
 
-  const open = () =>
-    import('./MaintenanceDialog.svelte').then(
-      (dialog) => openDialog(dialog.default, { paths: [...new Set(paths)], label }),
-      toastFailure,
-    );
+  const open = () => loadDialog(import('./MaintenanceDialog.svelte'), { paths: [...new Set(paths)], label });
 </script>
 
 <!-- An operator gets it too, and learns from the dialog which right is missing. -->

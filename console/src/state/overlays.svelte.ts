@@ -35,6 +35,14 @@ export function openDialog<P extends Closable>(component: Component<P>, props: O
   overlays.dialogs = [...overlays.dialogs, dialog];
 }
 
+/** Opens a dialog once its `import()` has arrived. This keeps seldom used dialogs out of the first page. */
+export function loadDialog<P extends Closable>(
+  loading: Promise<{ default: Component<P> }>,
+  props: Omit<P, 'close'>,
+): void {
+  loading.then((loaded) => openDialog(loaded.default, props), toastFailure);
+}
+
 export function dismiss(toast: Toast): void {
   overlays.toasts = overlays.toasts.filter((t) => t !== toast);
 }

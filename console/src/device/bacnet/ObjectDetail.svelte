@@ -11,7 +11,7 @@
   import PeriodPicker from '../../history/PeriodPicker.svelte';
   import Plot from '../../history/Plot.svelte';
   import States from '../../history/States.svelte';
-  import { openDialog, toastFailure } from '../../state/overlays.svelte';
+  import { loadDialog, openDialog } from '../../state/overlays.svelte';
   import { session } from '../../state/session.svelte';
   import Failure from '../../ui/Failure.svelte';
   import Icon from '../../ui/Icon.svelte';
@@ -42,9 +42,8 @@
 
   const release = (level: number) =>
     openDialog(ReleaseDialog, { context, level, value: slotsOf(read).get(level)?.value ?? '' });
-  const editWeek = () => import('./WeekDialog.svelte').then((m) => openDialog(m.default, { context }), toastFailure);
-  const editDefault = () =>
-    import('./DefaultDialog.svelte').then((m) => openDialog(m.default, { context, read, policy }), toastFailure);
+  const editWeek = () => loadDialog(import('./WeekDialog.svelte'), { context });
+  const editDefault = () => loadDialog(import('./DefaultDialog.svelte'), { context, read, policy });
   const doorTone = (name: string) => (name === 'door_alarm' && read(name)?.value !== 'normal' ? 'error' : undefined);
 </script>
 

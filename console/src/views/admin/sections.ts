@@ -2,7 +2,7 @@
 import CreateDialog from '../../forms/CreateDialog.svelte';
 import type { Draft } from '../../forms/draft';
 import { within } from '../../format/paths';
-import { openDialog, toastFailure } from '../../state/overlays.svelte';
+import { loadDialog, openDialog } from '../../state/overlays.svelte';
 import { route } from '../../state/route.svelte';
 import { session } from '../../state/session.svelte';
 import type { IconName } from '../../ui/icons';
@@ -269,7 +269,7 @@ export function addAnything(): void {
 }
 
 export function addRota(at = '/'): void {
-  import('../oncall/RotaDialog.svelte').then((dialog) => openDialog(dialog.default, { at }), toastFailure);
+  loadDialog(import('../oncall/RotaDialog.svelte'), { at });
 }
 
 export function add(spec: CollectionSpec, site = '/', preset = spec.preset): void {
@@ -285,7 +285,7 @@ export function addDevice(site = '/'): void {
   const home = session.tenant?.home;
   if (home) openDialog(CreateDialog, { ...deviceForm, site: within(site, home) ? site : home });
   else if (/\/tenants\/[^/]+$/.test(site)) openDialog(CreateDialog, { ...deviceForm, site, anywhere: true });
-  else import('../devices/AddDialog.svelte').then((dialog) => openDialog(dialog.default, { site }), toastFailure);
+  else loadDialog(import('../devices/AddDialog.svelte'), { site });
 }
 
 /** Adds a mail channel. The form offers to route alerts to it, unless `done` is given. */
@@ -311,8 +311,5 @@ export function defineJobAlert(site: string, device: string, name: string): void
 export function defineAlert(site = '/', watch?: string, delay = ''): void {
   if (!watch) return add(DEFINITIONS, site);
   const advanced = (preset: Record<string, Draft>) => add(DEFINITIONS, site, preset);
-  import('../../forms/LimitDialog.svelte').then(
-    (dialog) => openDialog(dialog.default, { site: session.tenant?.home ?? site, watch, delay, advanced }),
-    toastFailure,
-  );
+  loadDialog(import('../../forms/LimitDialog.svelte'), { site: session.tenant?.home ?? site, watch, delay, advanced });
 }

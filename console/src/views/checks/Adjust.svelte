@@ -6,7 +6,7 @@
   import { caption } from '../../format/words';
   import { useCheckNodes, type CheckNode } from '../../state/checks.svelte';
   import { labelOf } from '../../state/labels.svelte';
-  import { openDialog, toast, toastFailure } from '../../state/overlays.svelte';
+  import { loadDialog, openDialog, toast, toastFailure } from '../../state/overlays.svelte';
   import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
   import { session } from '../../state/session.svelte';
@@ -18,8 +18,6 @@
   import { mayOverride } from './accept';
   import { checkAt, DEVICE_DOWN } from './checks';
   import { definitionOf, leaveOut } from './definition';
-  import DownDelayDialog from './DownDelayDialog.svelte';
-  import OwnLimitDialog from './OwnLimitDialog.svelte';
 
   let { alert, compact = false }: { alert: Alert; compact?: boolean } = $props();
 
@@ -29,8 +27,7 @@
   async function override(node: CheckNode, name: string) {
     const check = await checkAt(node, alert.path, name, alert.variable);
     if (!check) throw new Error('Its check is not known until the device answers');
-    const { default: OverrideDialog } = await import('./OverrideDialog.svelte');
-    openDialog(OverrideDialog, { check });
+    loadDialog(import('./OverrideDialog.svelte'), { check });
   }
 
   function stopWatching(node: CheckNode, check: string) {
@@ -48,7 +45,8 @@
   function ownItems(): MenuItem[] {
     const about = alert;
     const load = () => definitionOf(about, sites.of(about.definition)?.path ?? '/');
-    const change = async () => openDialog(OwnLimitDialog, { alert: about, definition: await load() });
+    const change = async () =>
+      loadDialog(import('./OwnLimitDialog.svelte'), { alert: about, definition: await load() });
     const stop = () =>
       openDialog(Confirm, {
         title: `Stop watching ${subjectOf(about)}?`,
@@ -67,7 +65,7 @@
     const node = nodes.at(path).find((one) => mayOverride(one, path));
     const check = labels?.check;
     if (node && base(definition) === DEVICE_DOWN) {
-      const run = () => openDialog(DownDelayDialog, { node, path, name: subjectOf(alert) });
+      const run = () => loadDialog(import('./DownDelayDialog.svelte'), { node, path, name: subjectOf(alert) });
       return [{ label: 'Give this device longer…', icon: 'shelve', run }];
     }
     if (node && check && alert.variable)

@@ -3,13 +3,12 @@
   import { live } from '../../api/live.svelte';
   import { plural } from '../../format/words';
   import { alerts } from '../../state/alerts.svelte';
-  import { openDialog } from '../../state/overlays.svelte';
+  import { loadDialog } from '../../state/overlays.svelte';
   import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
   import { session } from '../../state/session.svelte';
   import Empty from '../../ui/Empty.svelte';
   import { addDevice } from '../admin/sections';
-  import ProbeWizard from '../network/ProbeWizard.svelte';
 
   const sites = useSites();
   const fresh = $derived(sites.all.length === 1 && !sites.all[0]?.devices && session.can('/devices', 'configure'));
@@ -28,7 +27,10 @@
     text="Add a device that this node can reach, or connect a probe at another site."
   >
     <button class="button primary" onclick={() => addDevice()}>Add a device</button>
-    {#if session.can('/links', 'administer')}<button class="button" onclick={() => openDialog(ProbeWizard, {})}>
+    {#if session.can('/links', 'administer')}<button
+        class="button"
+        onclick={() => loadDialog(import('../network/ProbeWizard.svelte'), {})}
+      >
         Add a probe
       </button>{/if}
   </Empty>
