@@ -185,8 +185,9 @@ func startShell(t *testing.T) *shell {
 	}
 	_ = write.Close()
 	t.Cleanup(func() {
+		// The shell exits at the end of its input, and unshare only once the namespace is empty.
+		// Killing unshare would leave nodes writing to the folder while it is being removed.
 		_ = in.Close()
-		_ = bash.Process.Kill()
 		_ = bash.Wait()
 		_ = out.Close()
 	})
