@@ -4,8 +4,10 @@ import (
 	"encoding/hex"
 	"strings"
 	"testing"
+	"time"
 
 	"banyan/model"
+	"banyan/server/internal/core/router"
 )
 
 // FuzzSearchCursor: a cursor is what a page said, or is refused.
@@ -36,6 +38,37 @@ func FuzzRequestID(f *testing.F) {
 		id, err := ParseID(text)
 		if err == nil && text != "" && (id == [16]byte{} || !strings.EqualFold(hex.EncodeToString(id[:]), text)) {
 			t.Errorf("%q was read as %x", text, id)
+		}
+	})
+}
+
+// FuzzDeadline checks that a duration leads to a deadline in the future and within the limit, and
+// that only a request with a deadline may return early.
+func FuzzDeadline(f *testing.F) {
+	for _, text := range []string{"", "10m", "0s", "-1h", "9999d", "2026-01-02T15:04:05Z", "soon"} {
+		f.Add(text, true)
+	}
+	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	api := &API{Router: &router.Router{Now: func() time.Time { return now }}}
+	f.Fuzz(func(t *testing.T, text string, async bool) {
+		deadline, returnsEarly, err := api.parseDeadline(text, async)
+		if err != nil {
+			if model.KindOf(err) != model.KindInvalid {
+				t.Errorf("%q is refused with %v", text, err)
+			}
+			return
+		}
+		if text == "" && async {
+			t.Error("a request without a deadline may return early")
+		}
+		if returnsEarly != async {
+			t.Errorf("%q with async=%t returns early: %t", text, async, returnsEarly)
+		}
+		if _, err := model.ParseDuration(text); err != nil {
+			return
+		}
+		if deadline < model.TimeOf(now) || deadline > model.TimeOf(now.Add(router.MostUntil)) {
+			t.Errorf("%q gives the deadline %v", text, deadline)
 		}
 	})
 }
