@@ -19,10 +19,9 @@ echo 1000 >/proc/self/oom_score_adj
 exec /media/banyan "$@"
 `
 
-// prepareUpgrades shortens the trial, and limits the memory. A new version must start within its trial.
-// An emulated start takes 30 s, and 80 s when other tests share the cores.
+// prepareUpgrades shortens the trial, and limits the memory.
 func (p *probe) prepareUpgrades(t *testing.T) {
-	p.run(t, `sed -i 's/^upgrades:$/&\n  trial: 2m/' /var/lib/banyan/node.yaml`)
+	p.run(t, `sed -i 's/^upgrades:$/&\n  trial: 60s/' /var/lib/banyan/node.yaml`)
 	p.restartWith(t, "MemoryMax=400M")
 }
 
