@@ -31,7 +31,7 @@ func kindsPage(n *Node) string {
 	page.WriteString(markdownTable(functionColumns, sharedFunctions))
 
 	for _, s := range kinds {
-		fmt.Fprintf(&page, "\n## %s\n\n%s ", s.Kind, markdownText.Replace(s.Description))
+		fmt.Fprintf(&page, "\n## %s\n\n%s ", s.Kind, kindSentence(s))
 		variables := variableRows(s)
 		functions := functionRows(s)
 		switch {
@@ -89,4 +89,9 @@ func functionRows(s *model.Schema) (rows []string) {
 		rows = append(rows, markdownRow("`"+f.Name+"`", strings.Join(parameters, ", "), "`"+f.Right.String()+"`", effect))
 	}
 	return rows
+}
+
+// kindSentence is a kind's description with a full stop, which one that is a profile's title lacks.
+func kindSentence(s *model.Schema) string {
+	return strings.TrimSuffix(markdownText.Replace(s.Description), ".") + "."
 }

@@ -25,7 +25,7 @@ func deviceSettingsPage(n *Node) string {
 	page.WriteString(markdownTable(settingsColumns, shared))
 
 	for _, s := range deviceKinds(n) {
-		fmt.Fprintf(&page, "\n## %s\n\n%s", s.Kind, markdownText.Replace(s.Description))
+		fmt.Fprintf(&page, "\n## %s\n\n%s", s.Kind, kindSentence(s))
 		page.WriteString(" It also has the settings of [all devices](#all-devices).\n")
 		page.WriteString(linkedTable(s.Kind, "setting", settingsColumns, withoutRows(settingRows(s), shared), families))
 	}
@@ -42,7 +42,7 @@ func otherSettingsPage(n *Node) string {
 			continue
 		}
 
-		fmt.Fprintf(&page, "\n## %s\n\n%s", s.Kind, markdownText.Replace(s.Description))
+		fmt.Fprintf(&page, "\n## %s\n\n%s", s.Kind, kindSentence(s))
 		if folder := n.kinds[s.Kind].Folder; !folder.IsRoot() {
 			fmt.Fprintf(&page, " Its folder is `%s`.", folder)
 		}
