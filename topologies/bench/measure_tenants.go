@@ -86,6 +86,9 @@ func measureTenants(ctx context.Context, o *options) (*tenantsResult, error) {
 			return nil, err
 		}
 		r.resident = append(r.resident, resident)
+		if o.profile != "" {
+			n.signalMemoryProfile()
+		}
 	}
 	return r, nil
 }
