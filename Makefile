@@ -220,12 +220,13 @@ faults: ## inject each known bug and check that its test fails
 	@go test -count 1 -tags=sqlite_fts5,faults ./fault
 	tools/planted-faults
 
-# Released commits that must stay compatible, the oldest first: 0.1.0, 0.2.0, 0.3.0, 0.4.0 and 0.5.0.
+# Released commits that must stay compatible, the oldest first: 0.1.0, 0.2.0, 0.3.0, 0.4.0, 0.5.0 and 0.6.0.
 RELEASES += cab39bd
 RELEASES += 07674a17
 RELEASES += d471d61f
 RELEASES += 977c0112
 RELEASES += cae46456
+RELEASES += 730b553d
 
 .PHONY: compat compat-all
 compat: build bin/tools/buf ## check that programs, data and nodes of the newest release still work

@@ -25,13 +25,14 @@ const (
 	v040 = 4 * minor
 	v050 = 5 * minor
 	v060 = 6 * minor
+	v070 = 7 * minor
 
 	// Current is the release that this program is, or will become. It equals the file VERSION.
-	Current = v060
+	Current = v070
 )
 
 // all lists the releases in order.
-var all = []Release{v010, v020, v030, v040, v050, v060}
+var all = []Release{v010, v020, v030, v040, v050, v060, v070}
 
 // Parse reads a release such as "0.5.0".
 func Parse(text string) (Release, error) {
