@@ -331,7 +331,7 @@ func (n *Node) env() controller.Env {
 	return controller.Env{
 		Name: n.cfg.Name, ID: n.ID(), Dir: n.cfg.Data, Version: n.cfg.Version, Started: n.started, Now: n.cfg.Now,
 		Log: n.log, Tree: n.tree, Subjects: n.subjects, Store: n.store, Commits: n.commits, Kinds: n.kinds, Cluster: cluster.Of(n.term),
-		Releases: n.releases, Origin: controller.Origin(n.releases.History().Origin()),
+		Releases: n.releases,
 	}
 }
 

@@ -22,7 +22,7 @@ func TestRootsLeaveUsersContextsAlone(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/mounted", "view")
 	berlin.stop()
-	if _, err := hq.router.Execute(t.Context(), administrator, Request{Op: OpCreate, Path: model.MustPath("/taken"), Kind: KindFolder, Label: "Mine"}); err != nil {
+	if _, err := hq.router.Execute(t.Context(), administrator, Request{Op: OpCreate, Path: model.MustPath("/taken"), Kind: controller.KindFolder, Label: "Mine"}); err != nil {
 		t.Fatal(err)
 	}
 	var roots []controller.Root

@@ -410,7 +410,7 @@ func TestWatchThatLookedTooEarly(t *testing.T) {
 	n.user("bob", rule("/devices/**", model.RightView))
 	w := n.watch(n.login("bob", "correct horse"), "/devices/sim:step")
 	w.next()
-	n.commits.Mu.Lock()
+	resume := n.commits.Pause()
 	ended := make(chan error, 1)
 	go func() { // bypasses the router, which waits for all changes before it authorizes a grant
 		bob, _ := n.Tree().Lookup(model.MustPath("/users/bob"))
@@ -427,7 +427,7 @@ func TestWatchThatLookedTooEarly(t *testing.T) {
 	}
 	n.Tree().SetOverlay(tree.Overlay{Path: controller.DevicesPath, Since: 7})
 	w.until("a look after the change", shows("step", "1 uncertain"))
-	n.commits.Mu.Unlock()
+	resume()
 	if err := <-ended; err != nil {
 		t.Fatal(err)
 	}

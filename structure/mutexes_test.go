@@ -12,11 +12,6 @@ import (
 // exportedMutex matches the declaration of an exported field or variable that is a mutex.
 var exportedMutex = regexp.MustCompile(`(?m)^(?:\t+|var )([A-Z]\w*) +\*?sync\.(?:RW)?Mutex\b`)
 
-// releasedMutexes are part of the public Go API of a release, so they stay. The keys are files.
-var releasedMutexes = map[string]string{
-	"server/internal/core/controller/commits.go": "Mu", // server.Commits.Mu
-}
-
 // TestNoMutexIsExported: what a mutex guards can be checked only if all who take it are in one package.
 func TestNoMutexIsExported(t *testing.T) {
 	needs.Time(t)
@@ -29,9 +24,7 @@ func TestNoMutexIsExported(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, match := range exportedMutex.FindAllSubmatch(source, -1) {
-			if name := string(match[1]); name != releasedMutexes[file.path] {
-				t.Errorf("%s exports the mutex %s: add a method that takes it instead", file.path, name)
-			}
+			t.Errorf("%s exports the mutex %s: add a method that takes it instead", file.path, match[1])
 		}
 	}
 }

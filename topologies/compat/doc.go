@@ -1,5 +1,5 @@
 // Package compat compares this checkout with a released commit: its commands and flags, HTTP
-// routes and fields, metrics and exported Go names must still exist, its data directories and
+// routes and fields, and metrics must still exist, its data directories and
 // backups must open, its nodes must link with today's, and its clusters must upgrade under load.
 //
 // The package holds tests only and builds nothing. `make compat` builds both programs, checks the

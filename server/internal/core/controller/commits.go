@@ -32,7 +32,7 @@ type Commits struct {
 	Room      func([]store.Change) error // refuses commits that exceed a resource limit
 	committed func([]store.Change)       // called with the changes of each confirmed commit
 
-	Mu        sync.Mutex // serializes notifying the observers; exported because releases have server.Commits.Mu
+	mu        sync.Mutex // serializes notifying the observers
 	seen      uint64     // change number up to which the observers were notified
 	observers []Observer
 }
@@ -98,10 +98,17 @@ func (c *Commits) NewID() model.ContextID { return c.Store.NewID() }
 // Observe adds an observer. Call it before the node runs. The first notification has all contexts.
 func (c *Commits) Observe(o Observer) { c.observers = append(c.observers, o) }
 
+// Pause keeps the observers from being notified until resume is called. Tests use it to act between a
+// change of the tree and its notification.
+func (c *Commits) Pause() (resume func()) {
+	c.mu.Lock()
+	return c.mu.Unlock
+}
+
 // Tell notifies the observers of all changes that they have not seen.
 func (c *Commits) Tell() {
-	c.Mu.Lock()
-	defer c.Mu.Unlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	d := c.Tree.ChangesSince(c.seen, 1<<31-1, Own)
 	c.seen = d.Through
 	if len(d.Contexts) == 0 && len(d.Tombstones) == 0 {

@@ -33,7 +33,6 @@ type Env struct {
 	Commits  *Commits
 	Kinds    Kinds   // of all modules; complete before the tree is loaded
 	Cluster  Cluster // nil on a single node
-	Origin   Origin  // only for programs that embed a node
 	// Releases says how the versions that the node and its cluster have run affect its behaviour.
 	Releases *releases.Node
 }

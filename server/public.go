@@ -15,53 +15,28 @@ import (
 	"banyan/server/internal/events/correlation"
 	"banyan/server/internal/events/search"
 	"banyan/server/internal/federation/enrolment"
-	"banyan/server/internal/federation/linkadmin"
 	"banyan/server/internal/federation/links"
 	"banyan/server/internal/federation/replication"
-	"banyan/server/internal/serving/api"
 
 	"github.com/hashicorp/go-hclog"
 )
 
-// This file holds the published names of package server that are defined in its modules.
+// This file has what the command line and package topologies need from the modules, which they cannot
+// import. Like all Go names outside clients/go, these may change in any release.
 
 // Configuration of a node.
 type (
-	Config       = config.Config
-	File         = config.File
-	Listeners    = config.Listeners
-	APIFiles     = config.APIFiles
-	ACME         = config.ACME
-	Certificates = config.Certificates
-	Upgrades     = config.Upgrades
-	LogOptions   = config.LogOptions
-	Ceilings     = config.Ceilings
-	Door         = config.Door
+	Config     = config.Config
+	File       = config.File
+	Listeners  = config.Listeners
+	LogOptions = config.LogOptions
 )
 
-// Kinds of contexts, their controllers, and the write path.
-type (
-	Kind       = controller.Kind
-	Kinds      = controller.Kinds
-	Controller = controller.Controller
-	Proposal   = controller.Proposal
-	View       = controller.View
-	Op         = controller.Op
-	Commits    = controller.Commits
-	Observer   = controller.Observer
-)
+// Request is an operation for a node's router.
+type Request = router.Request
 
-// Requests, their callers, and their forwarding to other nodes.
-type (
-	Router    = router.Router
-	Request   = router.Request
-	Response  = router.Response
-	Edit      = router.Edit
-	Forwarder = router.Forwarder
-	Caller    = auth.Caller
-	Peers     = linkadmin.Peers
-	Fetch     = enrolment.Fetch
-)
+// Fetch says which backup FetchBackup downloads.
+type Fetch = enrolment.Fetch
 
 // Names of the listeners.
 const (
@@ -69,45 +44,30 @@ const (
 	DoorLinks = config.DoorLinks
 )
 
-// Names of the built-in kinds.
+// Doors are the listeners of a node.
+var Doors = config.Doors
+
+// Names of built-in kinds.
 const (
 	KindNode      = controller.KindNode
-	KindFolder    = controller.KindFolder
 	KindUser      = controller.KindUser
-	KindRole      = controller.KindRole
 	KindForeign   = controller.KindForeign
 	KindToken     = controller.KindToken
-	KindEvents    = controller.KindEvents
 	KindDevices   = controller.KindDevices
-	KindLinks     = controller.KindLinks
 	KindLink      = controller.KindLink
 	KindExport    = controller.KindExport
 	KindMount     = controller.KindMount
-	KindRules     = controller.KindRules
 	KindRule      = correlation.KindRule
 	KindProcessor = correlation.KindProcessor
 	KindSearch    = search.KindSearch
 )
 
-// The operations of a Request.
+// Operations of a Request.
 const (
 	OpSet    = controller.OpSet
 	OpCall   = controller.OpCall
 	OpCreate = controller.OpCreate
 	OpRemove = controller.OpRemove
-	OpApply  = controller.OpApply
-)
-
-// MaxEdits is the maximum number of edits in one batch.
-const MaxEdits = router.MaxEdits
-
-var (
-	// Doors are the listeners of a node.
-	Doors = config.Doors
-	// Methods says who may call each method of the core services.
-	Methods = api.Methods
-	// Routes says who may use each core HTTP route.
-	Routes = api.Routes
 )
 
 // LoadFile reads a configuration file. Relative paths in it are relative to its folder. An error
