@@ -69,7 +69,7 @@ test('import with folders and tags, copy, import the export, and remove', async 
   const page = await visit('devices');
   const dialog = page.getByRole('dialog');
   const upload = async (...rows: string[]) => {
-    await go(page, `admin?section=devices&site=${BERLIN}`);
+    await go(page, `devices?site=${BERLIN}`);
     await button(page, 'Import').click();
     const buffer = Buffer.from(rows.join('\n'));
     await page.getByLabel('Spreadsheet').setInputFiles({ name: 'devices.csv', mimeType: 'text/csv', buffer });
@@ -127,7 +127,7 @@ test('folders can be chosen, and the engineer of a site adds devices there', asy
   await submit(page, 'Choose');
   await expect(page.getByLabel('Paths', { exact: true })).toHaveValue('/devices/annex/**');
 
-  await go(page, 'admin?section=users');
+  await go(page, 'users');
   await button(page, 'Add user').click();
   await fill(page, { 'User name': 'site-engineer', Where: '/devices/annex' });
   await fill(page, { Where: BERLIN });

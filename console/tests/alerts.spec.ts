@@ -130,12 +130,12 @@ test('a noisy site hides no other, and the shift is handed over', async ({ brows
       await inspect(page, 'closed');
       await closed.getByRole('link', { name: 'oven is hot' }).click();
       await expect(panel.getByRole('figure')).toContainText(/Critical at\s+90/);
-      await go(page, 'alerts?show=closed&from=2020-01-01T00:00:00Z&until=2020-01-02T00:00:00Z');
+      await go(page, 'alert-history?show=closed&from=2020-01-01T00:00:00Z&until=2020-01-02T00:00:00Z');
       await expect(closed).toContainText('No alerts were found');
     });
 
     await test.step('the summary counts the shift, and names a site that does not answer', async () => {
-      await go(page, 'alerts?show=summary');
+      await go(page, 'alert-history?show=summary');
       const totals = page.getByRole('navigation', { name: 'Totals' }).getByRole('link');
       await expect(totals).toContainText([
         'Raised 41',

@@ -337,7 +337,7 @@ test('search and filter thousands of BACnet objects', async ({ site }) => {
 });
 
 test('add and discover BACnet devices that share an address', async ({ site }) => {
-  const page = await site.visit('admin?section=devices&site=/sites/campus');
+  const page = await site.visit('devices?site=/sites/campus');
   const dialog = page.getByRole('dialog');
 
   await button(page, 'Add device').first().click();

@@ -47,7 +47,7 @@ test('change a setting and a secret of tagged devices at two sites', async ({ ne
 });
 
 test('importing a list again updates it, after a preview', async ({ net, visit }, { outputDir }) => {
-  const page = await visit(`admin?section=devices&site=${BERLIN}`);
+  const page = await visit(`devices?site=${BERLIN}`);
   const upload = async (...rows: string[]) => {
     const buffer = Buffer.from(['Name,Kind,Label,Points,Poll interval', ...rows].join('\n'));
     await page.getByLabel('Spreadsheet').setInputFiles({ name: 'devices.csv', mimeType: 'text/csv', buffer });
@@ -82,7 +82,7 @@ test('discover on a given port', async ({ visit }, { outputDir }) => {
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   try {
-    const page = await visit(`admin?section=devices&site=${BERLIN}`);
+    const page = await visit(`devices?site=${BERLIN}`);
     await button(page, 'Scan').click();
     await submit(page, 'BACnet or one kind…');
     await page.getByRole('dialog').getByLabel('Addresses').fill('127.0.0.1');

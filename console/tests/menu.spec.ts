@@ -1,4 +1,4 @@
-// One place for each thing: what the menu shows, and where the addresses of earlier releases lead.
+// One place for each thing: what the menu shows, and that each view loads.
 import type { Page } from '@playwright/test';
 import { inspect } from './accessible';
 import { button, expect, go, test as shared } from './fixtures';
@@ -52,66 +52,59 @@ test('built-in alerts are a list of their own, in words', async ({ own, alice: p
   await inspect(page, 'built-in');
 });
 
-const EARLIER: Record<string, string> = {
-  admin: 'Devices',
-  'admin?section=devices&site=/sites/hamburg': 'Devices',
-  'admin?section=alerts': 'Alert definitions',
-  'admin?section=models': 'Models',
-  'admin?section=rules': 'Event rules',
-  'admin?section=maintenance': 'Maintenance',
-  'admin?section=channels': 'Channels',
-  'admin?section=routes': 'Routes',
-  'admin?section=rotas': 'On-call',
-  'admin?section=incident-policies': 'Incident policies',
-  'admin?section=procedures': 'Procedures',
-  'admin?section=desks': 'Service desks',
-  'admin?section=users': 'Users',
-  'admin?section=roles': 'Roles',
-  'admin?section=tenants': 'Tenants',
-  'admin?section=tokens': 'API tokens',
-  'admin?section=displays': 'Displays',
-  'admin?section=sign-in': 'Sign-in',
-  'admin?section=sessions': 'Sessions',
-  'admin?section=tunnels': 'Tunnels',
-  'admin?section=audit': 'Audit log',
-  'admin?section=health': 'Health',
-  'admin?section=history': 'Storage of history',
-  'admin?section=metrics': 'Pushed metrics',
-  'admin?section=sinks': 'Sinks',
-  'admin?section=backup': 'Backup',
-  'admin?section=cluster': 'Cluster',
-  'admin?section=requests': 'Queued requests',
-  'admin?section=account': 'Your account',
-  'network?section=nodes': 'Sites',
-  'network?section=map': 'Cables',
-  'network?section=links': 'Links',
-  'network?section=exports': 'Exports',
-  'network?section=mounts': 'Mounts',
-  'network?section=invitations': 'Invitations',
-  'network?section=approvals': 'Approvals',
-  'network?section=addresses': 'Addresses',
-  'network?section=moves': 'Moves',
-  'network?section=certificates': 'Certificates',
-  'fleet?section=nodes': 'Fleet inventory',
-  'fleet?section=assignments': 'Assignments',
-  'fleet?section=profiles': 'Device profiles',
-  'fleet?section=upgrade': 'Upgrades',
-  'devices?tab=removed': 'Recently removed',
-  'alerts?show=summary': 'Alert history',
+const TITLES: Record<string, string> = {
+  'devices?site=/sites/hamburg': 'Devices',
+  definitions: 'Alert definitions',
+  models: 'Models',
+  rules: 'Event rules',
+  maintenance: 'Maintenance',
+  channels: 'Channels',
+  routes: 'Routes',
+  oncall: 'On-call',
+  'incident-policies': 'Incident policies',
+  procedures: 'Procedures',
+  desks: 'Service desks',
+  users: 'Users',
+  roles: 'Roles',
+  tenants: 'Tenants',
+  tokens: 'API tokens',
+  displays: 'Displays',
+  'sign-in': 'Sign-in',
+  sessions: 'Sessions',
+  tunnels: 'Tunnels',
+  audit: 'Audit log',
+  health: 'Health',
+  history: 'Storage of history',
+  metrics: 'Pushed metrics',
+  sinks: 'Sinks',
+  backup: 'Backup',
+  cluster: 'Cluster',
+  requests: 'Queued requests',
+  account: 'Your account',
+  network: 'Sites',
+  cables: 'Cables',
+  links: 'Links',
+  exports: 'Exports',
+  mounts: 'Mounts',
+  invitations: 'Invitations',
+  approvals: 'Approvals',
+  addresses: 'Addresses',
+  moves: 'Moves',
+  certificates: 'Certificates',
+  fleet: 'Fleet inventory',
+  assignments: 'Assignments',
+  profiles: 'Device profiles',
+  upgrade: 'Upgrades',
+  removed: 'Recently removed',
+  'alert-history?show=summary': 'Alert history',
 };
 
-shared('every address of an earlier release leads to its view, which loads', async ({ visit }) => {
+shared('every address leads to its view, which loads', async ({ visit }) => {
   const page = await visit('situation');
-  for (const [address, title] of Object.entries(EARLIER)) {
+  for (const [address, title] of Object.entries(TITLES)) {
     await go(page, address);
     await expect(heading(page), address).toHaveText(title);
     await expect(page.getByRole('status', { name: 'Loading' }), address).toHaveCount(0);
     await expect(page.getByText(/^(Not found|You do not have access.*|Try again)$/), address).toHaveCount(0);
   }
-
-  await go(page, 'network?section=links&context=/links/hamburg');
-  await page.reload();
-  await expect(page).toHaveURL(/#\/links\?context=\/links\/hamburg$/);
-  await page.goBack();
-  await expect(heading(page)).toHaveText('Alert history');
 });

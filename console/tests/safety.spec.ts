@@ -81,7 +81,7 @@ test('axe-core finds nothing serious in any view', async ({ net, visit }) => {
     'oncall',
     'network',
     'links?context=/links/hamburg',
-    'admin',
+    'devices',
     'definitions',
     'audit',
     'account',

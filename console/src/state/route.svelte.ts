@@ -1,5 +1,4 @@
 // The URL's fragment holds the view, its filters and the selection: #/alerts?severity=critical.
-import { replacementOf } from './legacyAddresses';
 
 export type Params = Record<string, string | undefined>;
 
@@ -15,14 +14,7 @@ class Route {
   params: Params = $derived(Object.fromEntries(new URLSearchParams(this.#parts[2])));
 
   constructor() {
-    addEventListener('hashchange', () => this.#show(location.hash));
-    this.#show(location.hash);
-  }
-
-  #show(link: string): void {
-    this.#hash = link;
-    const replacement = replacementOf(this.view, this.params);
-    if (replacement) this.replace(format(...replacement));
+    addEventListener('hashchange', () => (this.#hash = location.hash));
   }
 
   /** The link to a view. */
@@ -42,13 +34,13 @@ class Route {
 
   go(link: string): void {
     location.hash = link;
-    this.#show(link);
+    this.#hash = link;
   }
 
   /** Follows a link without a history entry, as while typing or moving with the arrow keys. */
   replace(link: string): void {
     history.replaceState(null, '', link);
-    this.#show(link);
+    this.#hash = link;
   }
 }
 
