@@ -80,11 +80,3 @@ func (c *OnValue) readsDuration(in *Input) bool {
 	}
 	return in.Value.Type() == model.TypeDuration || among(c.Vars, in.Vars) || among(c.Settings, in.Settings)
 }
-
-// NeedsSeconds reports whether the condition holds for an input only because durations count in
-// seconds, which they do not in plain CEL.
-func (c *OnValue) NeedsSeconds(in *Input) bool {
-	plain, _, _ := c.program.Eval(valueActivation{in}) // an error does not hold
-	holds, _ := c.Holds(in)
-	return holds && plain != types.True
-}

@@ -120,12 +120,12 @@ var standardChecks = []DeviceCheck{
 		Description: "A port has errors in one direction. Check the cable, the transceiver and the duplex setting.",
 	},
 	{
-		Name: "port-speed", Unit: "Mbit/s", Below: true, Strict: true, Peak: true, Delay: delayLong, Added: true,
+		Name: "port-speed", Unit: "Mbit/s", Below: true, Strict: true, Peak: true, Delay: delayLong,
 		Message:     "{device}: port {part} runs at {measure} Mbit/s instead of {threshold}",
 		Description: "A port is slower than it has been. Check the cable and the other end, or accept the new speed.",
 	},
 	{
-		Name: "port-discards", Unit: "%", Warning: At(1), Hysteresis: 0.5, Delay: delaySustained, Added: true,
+		Name: "port-discards", Unit: "%", Warning: At(1), Hysteresis: 0.5, Delay: delaySustained,
 		Message:     "{device}: {measure} % of the packets on port {part} are discarded",
 		Description: "A port keeps dropping packets in one direction. Outbound, that is congestion; inbound, often a VLAN that it does not carry.",
 	},
@@ -186,7 +186,7 @@ var standardChecks = []DeviceCheck{
 		Description: "The server's certificate expires soon. Renew it.",
 	},
 	{
-		Name: CheckCertificateChain, Unit: "d", Below: true, Warning: At(14), Critical: At(3), Delay: delayMinute, Added: true,
+		Name: CheckCertificateChain, Unit: "d", Below: true, Warning: At(14), Critical: At(3), Delay: delayMinute,
 		Message:     "{device} depends on the certificate {vars.certificate_first_subject}, which expires at {value}",
 		Description: "The certificate of a CA, or of a server that redirects, expires before the server's own. Renew it, or install the new chain.",
 	},

@@ -57,15 +57,6 @@ type DeviceCheck struct {
 	// evaluated only when its own value changes, and every two minutes.
 	Steady bool
 
-	// Added marks a built-in check that Profile.Adds reports as new. On an upgraded node it sends no
-	// notifications until a user allows them.
-	Added bool
-
-	// Detected marks a check from an exporter profile that was detected instead of configured, or a
-	// driver's new check. Older releases did not apply these, so an alert that they raise soon after
-	// an upgrade starts no task.
-	Detected bool
-
 	// ClearWhen is an expression that must hold as well before an alert leaves its level.
 	ClearWhen string
 

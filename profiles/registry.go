@@ -96,9 +96,6 @@ func NewRegistry(config Config) (*Registry, error) {
 		}
 		held.release()
 		p.Shipped = true
-		for i := range p.Checks {
-			p.Checks[i].Added = p.Adds(&p.Checks[i])
-		}
 		r.shipped[p.Name] = p
 	}
 	r.rescan()

@@ -11,7 +11,7 @@ import (
 )
 
 // NewSchema encodes a schema that this program declares, and returns it with its bytes and their
-// hash. A description that was reworded after a release is encoded in its released wording.
+// hash.
 func NewSchema(s model.Schema) (*model.Schema, error) {
 	if err := s.Validate(); err != nil {
 		return nil, err
@@ -20,8 +20,6 @@ func NewSchema(s model.Schema) (*model.Schema, error) {
 		return nil, model.Errorf(model.KindInvalid, "schema %s, %s: a value cannot have a type that this version does not know", s.Kind, later)
 	}
 	wire := fromSchema(&s)
-	toReleased, _ := translations()
-	toReleased.apply(wire)
 	raw, err := proto.MarshalOptions{Deterministic: true}.Marshal(wire)
 	if err != nil {
 		return nil, model.Errorf(model.KindInternal, "encoding schema %s: %w", s.Kind, err)
@@ -60,8 +58,6 @@ func ToSchema(raw []byte) (*model.Schema, error) {
 	if err := proto.Unmarshal(raw, &wire); err != nil {
 		return nil, damaged("a schema")
 	}
-	_, toShown := translations()
-	toShown.apply(&wire)
 	s := &model.Schema{Hash: sha256.Sum256(raw), Raw: string(raw), Kind: wire.GetKind(), Description: wire.GetDescription(), Layout: wire.GetLayout()}
 	for _, e := range wire.GetSettings() {
 		value, err := ToValue(e.GetDefault())

@@ -14,8 +14,7 @@ import (
 	"github.com/eclipse/paho.golang/paho"
 )
 
-// TestDeadMQTTGatewayIsTheRootCause also checks that only a device that may be asleep waits for the summary
-// after an upgrade, and that a restart leaves the alert active.
+// TestDeadMQTTGatewayIsTheRootCause also checks that a restart leaves the alert active.
 func TestDeadMQTTGatewayIsTheRootCause(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -25,7 +24,7 @@ func TestDeadMQTTGatewayIsTheRootCause(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	n := makeUpgradedNode(t, "site", "0.4.0")
+	n := makeNode(t, "site")
 
 	address := porttest.Reserve(t)
 	n.set("/alerts/device-down", "delay", model.Duration(0))
@@ -46,7 +45,7 @@ func TestDeadMQTTGatewayIsTheRootCause(t *testing.T) {
 	n.alertOf("warm", "the freezer is warm", func(a *alerts.Alert) bool { return a.Active })
 	must(nil, conn.Close())
 	down := n.alertOf("device-down", "the gateway is down", func(a *alerts.Alert) bool { return a.Active })
-	if down.Message != "z is down (no-response): its connection was lost" || down.Labels[alerts.LabelAfterUpgrade] != "true" {
+	if down.Message != "z is down (no-response): its connection was lost" {
 		t.Errorf("the alert is %q, with the labels %v", down.Message, down.Labels)
 	}
 	n.alertOf("warm", "the freezer is behind its gateway", func(a *alerts.Alert) bool { return a.Cause == down.ID })
@@ -58,6 +57,4 @@ func TestDeadMQTTGatewayIsTheRootCause(t *testing.T) {
 	defer connect("z", "/bridge/state").Close()
 	n.alertOf("device-down", "the gateway is back", func(a *alerts.Alert) bool { return !a.Active })
 
-	must(nil, connect("sensor", "/status").Close())
-	n.alertOf("device-down", "the sensor is in the summary", func(a *alerts.Alert) bool { return a.Labels[alerts.LabelAfterUpgrade] == "summary" })
 }

@@ -1,12 +1,14 @@
 package server
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
 
 	"banyan/doctor"
 	"banyan/internal/needs"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/core/auth"
@@ -15,9 +17,9 @@ import (
 	"banyan/store"
 )
 
-// TestHeavyUpgradedNodeHasQuietChecks starts a node without /checks, as an earlier release leaves it,
+// TestHeavyNodeWithoutChecksGetsThem starts a node without /checks, as an earlier release leaves it,
 // and then one whose user has a folder of that name.
-func TestHeavyUpgradedNodeHasQuietChecks(t *testing.T) {
+func TestHeavyNodeWithoutChecksGetsThem(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
 	dir := t.TempDir()
@@ -44,12 +46,18 @@ func TestHeavyUpgradedNodeHasQuietChecks(t *testing.T) {
 			t.Fatal(err)
 		}
 		n = runNode(t, dir, made.Password)
-		if f := finding(); f.State != doctor.Warning || !strings.Contains(f.Remedy, "banyan set "+want+":notify true") || n.checks.Quiet(model.Root).String() != want {
+		if f := finding(); f.State != doctor.OK || !n.checks.Quiet(model.Root).IsRoot() {
 			t.Errorf("an upgraded node has %+v", f)
 		}
-		n.must(router.Request{Op: controller.OpSet, Path: model.MustPath(want), Name: "notify", Value: model.Bool(true)})
-		if f := finding(); f.State != doctor.OK || !n.checks.Quiet(model.Root).IsRoot() {
-			t.Errorf("after switching on, it has %+v", f)
+		n.must(router.Request{Op: controller.OpSet, Path: model.MustPath(want), Name: "notify", Value: model.Bool(false)})
+		waittest.Eventually(t, func() error {
+			if n.checks.Quiet(model.Root).IsRoot() {
+				return errors.New("its checks still notify")
+			}
+			return nil
+		})
+		if f := finding(); f.State != doctor.Warning || !strings.Contains(f.Remedy, "banyan set "+want+":notify true") || n.checks.Quiet(model.Root).String() != want {
+			t.Errorf("after switching off, it has %+v", f)
 		}
 	}
 }

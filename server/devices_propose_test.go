@@ -17,6 +17,7 @@ import (
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
+	"banyan/store"
 )
 
 const fullLinuxHost = `node_exporter_build_info{version="1.8.0"} 1
@@ -111,21 +112,21 @@ func TestDevicesAreProposed(t *testing.T) {
 	}
 }
 
-// TestDetectedChecksAfterAnUpgrade: only what a profile finds without being named is marked as new.
-func TestDetectedChecksAfterAnUpgrade(t *testing.T) {
+// TestFirstFindingsOfACheckJoinTheSummary: a check that an upgrade brings is marked, and one that the node
+// has had before is not.
+func TestFirstFindingsOfACheckJoinTheSummary(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
 	exporter := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, fullLinuxHost) }))
 	defer exporter.Close()
-	n := makeUpgradedNode(t, "site", "0.4.0")
 
-	createFromText(t, n.Node, "/checks/at-once", "check-override", "check=filesystem", "delay=0s")
-	createFromText(t, n.Node, "/devices/plain", "prometheus", "url="+exporter.URL, "poll_interval=1s")
-	createFromText(t, n.Node, "/devices/named", "prometheus", "url="+exporter.URL, "poll_interval=1s", "profile=node-exporter")
-	for name, want := range map[string]string{"plain": "summary", "named": ""} {
-		a := n.alertOf("checks", "the disk of "+name+" is full", func(a *alerts.Alert) bool { return strings.HasPrefix(a.Message, name) })
-		if a.Labels["check"] != "filesystem" || a.Labels[alerts.LabelAfterUpgrade] != want {
-			t.Errorf("%s has the labels %v", name, a.Labels)
+	for had, want := range map[string]string{`{}`: "summary", `{"prometheus.storage filesystem": "0001-01-01T00:00:00Z"}`: ""} {
+		n := makeUpgradedNode(t, "site", "0.6.0", store.PutRecord{Space: "alerts-appeared", Key: "all", Value: []byte(had)})
+		createFromText(t, n.Node, "/checks/at-once", "check-override", "check=filesystem", "delay=0s")
+		createFromText(t, n.Node, "/devices/host", "prometheus", "url="+exporter.URL, "poll_interval=1s")
+		a := n.alertOf("checks", "the disk is full", func(a *alerts.Alert) bool { return a.Labels["check"] == "filesystem" })
+		if a.Labels[alerts.LabelAfterUpgrade] != want {
+			t.Errorf("after %s, the labels are %v", had, a.Labels)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"banyan/doctor"
 	"banyan/internal/needs"
 	"banyan/model"
+	"banyan/store"
 )
 
 // sendBurst creates /devices/m, and sends it the amounts 1 to 5 for one time.
@@ -93,7 +94,7 @@ func TestSenderThatReplacesItsReadingsRaisesAnAlert(t *testing.T) {
 func TestNewAlertStartsNoTaskAfterAnUpgrade(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
-	n := makeUpgradedNode(t, "site", "0.4.0")
+	n := makeUpgradedNode(t, "site", "0.4.0", store.Remove{Target: store.At(model.MustPath("/alerts/history-overwritten"))})
 	createFromText(t, n.Node, "/tasks/any", "task", "on_alert=/alerts/**", "script=pass")
 	n.set("/alerts/history-overwritten", "delay", model.Duration(0))
 	sendBurst(t, n.Node, time.Now().Add(-time.Second))

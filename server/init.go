@@ -209,10 +209,8 @@ func populate(ctx context.Context, s *store.Store, cfg *InitConfig, password str
 		if place.Kind == controller.KindNode && len(cfg.Hosts) > 0 {
 			create.Settings = []store.Setting{{Name: controller.SettingHosts, Value: model.String(strings.Join(cfg.Hosts, ","))}}
 		}
-		create.Settings = append(create.Settings, releases.InitialSettings(place.Kind)...)
 		first.Changes = append(first.Changes, create)
 	}
-	// A node from an earlier release gets this at its start instead, with notifications off.
 	first.Changes = append(first.Changes, store.Create{ID: s.NewID(), Path: checks.Path, Label: checks.Label, Schema: schemas[checks.Kind]})
 	admin, err := controller.UsersPath.Child(AdminName)
 	if err != nil {

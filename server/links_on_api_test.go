@@ -134,12 +134,11 @@ func TestJoiningTheWrongNodeNamesTheAddress(t *testing.T) {
 	}
 }
 
-// A node from an earlier release has no value for the setting.
 func TestAPITakesNoLinksUntilAllowed(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
 	hq, site := makeNode(t, "hq"), makeNode(t, "site")
-	hq.set("/links", links.SettingAcceptOnAPI, model.Value{})
+	hq.set("/links", links.SettingAcceptOnAPI, model.Bool(false))
 
 	for i, address := range []string{"https://" + hq.APIAddress(), hq.APIAddress(), strings.TrimPrefix(ingressTo(t, hq, ""), "https://")} {
 		err := joinAt(hq, site, fmt.Sprint("refused", i), address)
@@ -158,7 +157,7 @@ func TestOnePortServesBoth(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
 	hq, site := makeNode(t, "hq"), makeNode(t, "site")
-	hq.set("/links", links.SettingAcceptOnAPI, model.Value{})
+	hq.set("/links", links.SettingAcceptOnAPI, model.Bool(false))
 	onAPI := func() bool { return hq.call("/links", links.FunctionListening)["on_api"].Bool() }
 	if onAPI() {
 		t.Error("with two ports and without the setting, the node says that it accepts links on the API")

@@ -162,7 +162,7 @@ func TestReusableInvitationNeedsEveryMemberUpgraded(t *testing.T) {
 	hq.Node = hq.openedAt("hq", "127.0.0.1:0")
 	older := hq.kinds.SettingNames()
 	older["link"] = slices.DeleteFunc(older["link"], func(setting string) bool { return setting == "approval" })
-	hq.releases.SetShared(&releases.Version{Kinds: older})
+	hq.releases.SetShared(&releases.Version{Kinds: older, Release: releases.Previous})
 	hq.run("hq")
 	hq.refusedBy(administrator, "newer than the cluster version", shopsInvitation("/sites/{name}", 1))
 }

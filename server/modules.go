@@ -41,6 +41,7 @@ import (
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/cluster"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/migration"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/runas"
 	"banyan/server/internal/events/correlation"
@@ -280,7 +281,7 @@ func (n *Node) compose(context.Context) error {
 	n.alerts = alerts.New(alerts.Config{
 		Env: env, Router: n.router, Logs: n.logs, History: n.history, Query: n.query, Records: n.models, Checks: n.checks, Topology: n.topology,
 		API: func() alerts.API { return n.api }, Explainer: explanation.Service{Env: env, Router: n.router},
-		Unconfirmed: n.devices.Manager.Unconfirmed, AwaitsReport: n.devices.AwaitsReport, Restarting: n.peers.Restarting, Upgraded: n.peers.Upgraded,
+		Unconfirmed: n.devices.Manager.Unconfirmed, AwaitsReport: n.devices.AwaitsReport, Restarting: n.peers.Restarting,
 		FailedUpgrade: func() (model.Path, bool) { return n.upgrades.FailedSite() },
 	})
 	n.tenants = tenants.New(tenants.Config{
@@ -343,9 +344,10 @@ func (n *Node) certificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error)
 
 // register hands what each module declares to the part that serves it.
 func (n *Node) register(context.Context) error {
-	n.modules = n.allModules()
+	n.migration = migration.New(migration.Config{Env: n.env(), NewRun: n.newRun, Shapes: shapes{n.devices}})
+	n.modules = append(n.allModules(), n.migration.Module())
 	for _, m := range n.modules {
-		if err := controller.DeclareKinds(n.kinds, m.Kinds, n.releases); err != nil {
+		if err := n.kinds.Declare(m.Kinds); err != nil {
 			return fmt.Errorf("module %s: %w", m.Name, err)
 		}
 		if m.Observe != nil {
@@ -407,4 +409,11 @@ func (n *Node) mountPointAt(path model.Path) bool {
 		at, err := model.ParsePath(mount.SettingNamed(controller.SettingPath).Text())
 		return err == nil && at.Contains(path)
 	})
+}
+
+// shapes knows the contexts that have variables of their own: devices and models.
+type shapes struct{ *devicehub.Hub }
+
+func (s shapes) Fits(c *tree.Context, kind *model.Schema) bool {
+	return s.Hub.Fits(c, kind) || models.Fits(c, kind)
 }

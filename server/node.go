@@ -29,6 +29,7 @@ import (
 	"banyan/server/internal/core/cluster"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/migration"
 	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/runas"
@@ -118,6 +119,7 @@ type Node struct {
 	memory      *system.MemoryWatch
 
 	releases      *releases.Node
+	migration     *migration.Migration
 	newRun        []store.Change            // the changes that add this version to the history; empty if it has run before
 	deviceSchemas map[model.SchemaHash]bool // the schemas that devices are created with
 
@@ -175,7 +177,7 @@ func (n *Node) openStore(ctx context.Context) error {
 	n.tree = tree.New(tree.Config{Now: n.cfg.Now, Observer: n.subjects, FirstChange: n.store.FirstChange(), RingSamples: ringSamples(memlimit.Size())})
 	n.subjects.Attach(n.tree)
 	n.checkpoint = store.NewCheckpoint(store.CheckpointConfig{Store: n.store, Tree: n.tree})
-	n.checkpoint.CompressWhen(func() bool { return n.releases.AllCan(releases.HistorySegments) })
+	n.checkpoint.CompressWhen(func() bool { return n.releases.AllRun(releases.Format6) })
 	return nil
 }
 
@@ -262,7 +264,7 @@ func (n *Node) Run(ctx context.Context) error {
 	base.Start(baseCtx, "commits", n.committer.Run)
 	base.Start(baseCtx, "checkpoint", n.checkpoint.Run)
 	base.Start(baseCtx, "pulse", n.commits.Pulse.Run)
-	err := n.upgrade(ctx)
+	err := n.migration.Start(ctx)
 	if err == nil {
 		err = n.finishRestore(ctx)
 	}

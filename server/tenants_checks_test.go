@@ -121,9 +121,9 @@ func TestHeavyChecksOfATenantAreItsOwn(t *testing.T) {
 	})
 }
 
-// TestHeavyUpgradedTenantHasQuietChecks starts with a tenant as release 0.2.0 leaves it, at its
+// TestHeavyTenantWithoutChecksGetsThem starts with a tenant as release 0.2.0 leaves it, at its
 // quota and with a folder named checks.
-func TestHeavyUpgradedTenantHasQuietChecks(t *testing.T) {
+func TestHeavyTenantWithoutChecksGetsThem(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
 	dir, site, paged := t.TempDir(), tlsSite(t), newInbox(t)
@@ -148,7 +148,8 @@ func TestHeavyUpgradedTenantHasQuietChecks(t *testing.T) {
 
 	c.running = runNode(t, dir, made.Password)
 	const own = "/tenants/acme/device-checks"
-	c.until(own+":notify", "false")
+	c.until(own+":notify", "true")
+	c.ok(acme.token, "set "+own+":notify", "false")
 	c.ok(c.token, "set /tenants/acme:max_contexts", "100")
 	c.ok(acme.token, "call "+own+":set", expiring...)
 	if a := c.alertOf("/tenants/acme/alerts/checks"); !a.Silenced() || paged.String() != "" {

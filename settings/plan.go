@@ -273,6 +273,8 @@ func (p *planner) settings(w *desiredContext, existing *Context, kind *Kind, e *
 			if v, ok = (valueParser{p.File, w.instance}).value(what.value, s); !ok {
 				continue
 			}
+		} else if existing.keeps(name) {
+			continue
 		} else if existing != nil && refersToHidden(existing.value(s)) {
 			continue // an exported file lacks it, and the caller could not set it again
 		} else if kind.Name == kindUser && (name == "quiet_hours" || name == "timezone") {
@@ -304,6 +306,11 @@ func (p *planner) compare(existing *Context, s *Setting, v model.Value, e *Edit)
 	}
 	if effective.Equal(before) || existing != nil && isStoredAs(existing.Kind, s, effective, before) {
 		return
+	}
+	if existing.keeps(s.Name) { // the node ignores a reset
+		if v = effective; v.IsNone() {
+			return
+		}
 	}
 	e.Settings = append(e.Settings, model.Argument{Name: s.Name, Value: v})
 	change := difference{name: s.Name, after: valueText(effective, s)}

@@ -56,6 +56,7 @@ type Context struct {
 	Owner    string                 // the route to its owner, joined by " > "; empty if the local node owns it
 	Values   map[string]model.Value // the settings that are set, except secret ones
 	Secrets  map[string]bool        // which secrets are set; for a mounted context, a missing entry means unknown
+	Kept     []string               // the settings that a file does not reset by omitting them
 	Fixed    bool                   // users cannot create or remove it
 	Found    bool                   // it was discovered by a device, or is part of its parent
 }
@@ -67,6 +68,9 @@ func (c *Context) value(s *Setting) model.Value {
 	}
 	return s.Default
 }
+
+// keeps reports whether a context, which may be nil, has a value that only a file which names it changes.
+func (c *Context) keeps(setting string) bool { return c != nil && slices.Contains(c.Kept, setting) }
 
 // secretSet reports whether a secret is set, and whether that is known.
 func (c *Context) secretSet(name string) (set, known bool) {

@@ -12,7 +12,10 @@ import (
 	"banyan/internal/needs"
 )
 
-const releasesPackage = "server/internal/core/releases/"
+const (
+	releasesPackage  = "server/internal/core/releases/"
+	migrationPackage = "server/internal/core/migration/"
+)
 
 // releaseNumber matches a release such as 0.4.0 or 0.4.x, but no part of an address or an OID, and a
 // name such as defaults040.
@@ -27,7 +30,7 @@ func mayNameReleases(name string) bool {
 	switch {
 	case !slices.Contains([]string{".go", ".ts", ".svelte"}, path.Ext(name)):
 		return true
-	case within(releasesPackage), strings.HasPrefix(path.Base(name), "legacy"):
+	case within(releasesPackage), within(migrationPackage), strings.HasPrefix(path.Base(name), "legacy"):
 		return true
 	case strings.HasSuffix(name, "_test.go"), within("console/tests/"), within("topologies/bench/"): // they compare with releases
 		return true
@@ -51,7 +54,7 @@ func TestReleasesAreNamedInOnePlace(t *testing.T) {
 		checked++
 		for i, line := range strings.Split(string(source), "\n") {
 			if strings.Contains(line, "0") && releaseNumber.MatchString(line) && !otherVersions.MatchString(line) {
-				t.Errorf("%s:%d names a release: add a row to %stable.go, or move the reader of an old format to a file legacy*.go", name, i+1, releasesPackage)
+				t.Errorf("%s:%d names a release: add a row to %ssteps.go, or move the reader of an old format to a file legacy*.go", name, i+1, migrationPackage)
 			}
 		}
 	})

@@ -11,13 +11,15 @@ import (
 	"banyan/internal/needs"
 )
 
-// upgradeFrom restarts a node as if a release had run it until now.
-func (n *alertNetwork) upgradeFrom(node, release string) {
+// upgradeFrom restarts a node as if a release without a built-in alert had run it until now.
+func (n *alertNetwork) upgradeFrom(node, release, builtin string) {
 	n.Helper()
 	n.must(n.stop(node))
 	db, err := sql.Open("sqlite3", filepath.Join(n.dir(node), "node.db"))
 	n.must(err)
 	_, err = db.Exec("REPLACE INTO records (space, key, value) VALUES ('upgrade', 'history', ?)", fmt.Appendf(nil, `[{"release": %q}]`, release))
+	n.must(err)
+	_, err = db.Exec("DELETE FROM settings WHERE context IN (SELECT key FROM contexts WHERE path = ?1); DELETE FROM contexts WHERE path = ?1", builtin, builtin)
 	n.must(err)
 	n.must(db.Close())
 	n.restart(node)
@@ -42,8 +44,7 @@ func TestWhatIsBlindAtAnUpgradeIsOneSummary(t *testing.T) {
 		room.read("b", degrees(math.NaN()))
 		n.expect(40*time.Minute, "hq")
 
-		n.upgradeFrom("berlin", "0.5.0")
-		n.set("berlin", "/alerts/blind-limit:enabled", "true")
+		n.upgradeFrom("berlin", "0.5.0", "/alerts/blind-limit")
 		time.Sleep(30 * time.Minute)
 
 		alerts, summary := n.alerts("hq"), mail.read(t, 1)[0]

@@ -215,25 +215,6 @@ func TestHeavyPeakIsExpectedUntilAccepted(t *testing.T) {
 	})
 }
 
-func TestHeavyNewChecksNotifyOnlyOnceAllowed(t *testing.T) {
-	needs.Time(t)
-	t.Parallel()
-	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
-		n.set("berlin", "/checks:notify_new", "false")
-		r.change(func() { r.speeds = map[string]float64{"p": 1000} })
-		n.expect(10*time.Second, "hq")
-		r.change(func() { r.speeds["p"] = 10 })
-		time.Sleep(10 * time.Second) // the newer alert is listed first
-		r.put("a", rackRow{"down", 20, 0})
-		for range 2 {
-			n.expect(time.Minute, "hq", "r1: a is down", "r1: p runs at 10 instead of 1000 [maintenance]")
-			n.restart("berlin")
-		}
-		n.set("berlin", "/checks:notify_new", "true")
-		n.expect(time.Minute, "hq", "r1: a is down", "r1: p runs at 10 instead of 1000")
-	})
-}
-
 func TestHeavyOverridesSelectRowsAndSetTheSeverity(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

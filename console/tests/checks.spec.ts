@@ -176,16 +176,7 @@ test('review the checks of a site, override and accept them, and switch notifica
       await button(page, 'Switch on at paris').click();
       await patiently(page.getByText('Checks at paris notify nobody.')).toBeHidden();
       await patiently(fan).not.toContainText('Not notified');
-
-      await net.at('paris', 'set', '/checks:notify_new', 'false');
       await go(page, `tree?path=${SWITCH}&tab=checks`);
-      await filter.fill('port-speed');
-      await patiently(rows.first()).toContainText(/New.*<\s1,000/s);
-      await patiently(page.getByText('New checks at paris notify nobody.')).toBeVisible();
-      await inspect(page, 'new');
-      await button(page, 'Review…').click();
-      await button(page, 'Switch on at paris').click();
-      await patiently(rows.first()).not.toContainText('New');
       await filter.clear();
     });
 

@@ -20,7 +20,7 @@ const leaderTimeout = 5 * time.Second
 var errAllOffline = errors.New("all partitions are offline: they have no leader, or it cannot be reached at its advertised address")
 
 var offlineCheck = profiles.DeviceCheck{
-	Name: "partitions-offline", Variable: "offline_partitions", Critical: profiles.At(1), Delay: 30 * time.Second, Detected: true,
+	Name: "partitions-offline", Variable: "offline_partitions", Critical: profiles.At(1), Delay: 30 * time.Second,
 	Message:     "{device}: {value} partitions are offline; the others are being read",
 	Description: "They have no leader, or this node cannot reach it. Bring their brokers back; reading resumes by itself.",
 }

@@ -23,7 +23,7 @@ func (d *discovered) convert() (result outcome) {
 		d.adoptType(at, f.value)
 		u := devices.Update{Variable: at}
 		if u.Value, u.Quality = f.as(d.variables[at].Type); u.Quality == qualityUnreadable {
-			if number, is := mapping.Padded(d.to, string(f.text)); is {
+			if number, is := mapping.Padded(string(f.text)); is {
 				f.value = asFloat(model.Int64(number), string(f.text))
 				u.Value, u.Quality = f.as(d.variables[at].Type)
 			}

@@ -122,10 +122,7 @@ func (d *device) detect(f *fetched) bool {
 		d.shape = p.Schema(schema)
 		d.points = newProfiled(p.Driver.(*plan))
 		d.points.optional = true
-		for _, c := range p.Checks {
-			c.Detected = true
-			checks = append(checks, c)
-		}
+		checks = append(checks, p.Checks...)
 	}
 	d.detectedChecks.Store(&checks)
 	return true

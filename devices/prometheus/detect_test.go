@@ -70,7 +70,7 @@ func TestKnownExporterIsDetected(t *testing.T) {
 			if q := after["swap_total"].Quality; c.want && q != devices.QualityAbsent {
 				t.Errorf("a metric that the exporter lacks is %v", q)
 			}
-			watched := slices.ContainsFunc(checks, func(c profiles.DeviceCheck) bool { return c.Name == "filesystem" && c.Detected })
+			watched := slices.ContainsFunc(checks, func(c profiles.DeviceCheck) bool { return c.Name == "filesystem" })
 			if load := after["load1"].Value; watched != c.want || load.IsNone() == c.want {
 				t.Errorf("file systems are watched: %v, and load1 is %v", watched, load)
 			}

@@ -9,8 +9,8 @@ var form = model.Form{
 	{Setting: "profile", Basic: true, Syntax: model.SyntaxProfile},
 	{Setting: "stale_after", Basic: true},
 	{Setting: "offline_after", Basic: true},
-	{Setting: settingHours, Syntax: model.SyntaxHours},
-	{Setting: settingTimezone, Syntax: model.SyntaxTimeZone},
+	{Setting: SettingHours, Syntax: model.SyntaxHours},
+	{Setting: SettingTimezone, Syntax: model.SyntaxTimeZone},
 	{Setting: SettingKeyHash, Internal: true},
 	mapping.FormatControl,
 }

@@ -9,9 +9,10 @@ import (
 	"banyan/model"
 )
 
+// The settings that say when a sender is expected to report.
 const (
-	settingHours    = "hours"
-	settingTimezone = "timezone"
+	SettingHours    = "hours"
+	SettingTimezone = "timezone"
 )
 
 // workingHours are when a sender is expected to report. Its silence counts only then.
@@ -21,11 +22,11 @@ type workingHours struct {
 }
 
 func workingHoursOf(s devices.Settings) (h workingHours, err error) {
-	if h.periods, err = schedule.ParseWeekly(s[settingHours].Text()); err != nil {
-		return h, invalid.In(settingHours, err)
+	if h.periods, err = schedule.ParseWeekly(s[SettingHours].Text()); err != nil {
+		return h, invalid.In(SettingHours, err)
 	}
-	if h.zone, err = schedule.ParseZone(s[settingTimezone].Text()); err != nil {
-		return h, invalid.In(settingTimezone, err)
+	if h.zone, err = schedule.ParseZone(s[SettingTimezone].Text()); err != nil {
+		return h, invalid.In(SettingTimezone, err)
 	}
 	return h, nil
 }

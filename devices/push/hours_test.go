@@ -45,7 +45,7 @@ func TestPointKeepsTheNameOfANewerSetting(t *testing.T) {
 
 func TestValidityFollowsPointsAndHours(t *testing.T) {
 	driver := Driver{devicetest.Profile(t, Check, "kind: push\npoints:\n  level: {path: $.l}\n  battery: {path: $.b, expire: 24h}\n")}
-	settings := devices.Settings{"profile": model.String("p"), "stale_after": model.Duration(time.Hour), "offline_after": model.Duration(0), settingHours: model.String("mon-fri")}
+	settings := devices.Settings{"profile": model.String("p"), "stale_after": model.Duration(time.Hour), "offline_after": model.Duration(0), SettingHours: model.String("mon-fri")}
 	friday := model.TimeOf(time.Date(2000, 1, 7, 12, 0, 0, 0, time.UTC))
 	for point, want := range map[string]time.Duration{"level": time.Hour, "battery": 72 * time.Hour} {
 		if got := driver.Validity(settings, point, friday); got != want {

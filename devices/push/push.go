@@ -45,10 +45,10 @@ var schema = &model.Schema{
 		mapping.FormatSetting,
 		{Name: SettingKeyHash, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "SHA-256 of the key in the URL at which a cron job reports, in hexadecimal. Empty for no such URL."},
-		{Name: settingHours, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+		{Name: SettingHours, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "When it is expected to report, like mon-fri 08:00-18:00. Only these hours count towards stale_after and offline_after. Empty is always."},
-		{Name: settingTimezone, Type: model.TypeString, Default: model.String("UTC"), Right: model.RightConfigure,
-			Description: "The time zone of hours, like Europe/Berlin."},
+		{Name: SettingTimezone, Type: model.TypeString, Right: model.RightConfigure,
+			Description: "The time zone of hours, like Europe/Berlin. Without it, the node's is stored."},
 	},
 	Variables: []model.Variable{
 		variableMessages:    {Name: "messages", Type: model.TypeInt64, Description: "Messages received since the device was started."},

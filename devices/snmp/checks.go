@@ -36,7 +36,6 @@ func (pl *plan) gatherChecks() {
 			continue
 		}
 		c := candidate{DeviceCheck: *s.check, source: i, table: s.table, value: *s.value}
-		c.Added = s.profile.Adds(s.check)
 		c.separate = s.separate
 		if s.table == nil && !shown(s.value.point) {
 			whole := summaryCheck(s.variable)
@@ -70,32 +69,8 @@ func (pl *plan) gatherChecks() {
 		}
 	}
 
-	pl.keepNotifying()
 	preferred := slices.DeleteFunc(slices.Clone(pl.candidates), func(c candidate) bool { return c.Fallback })
 	pl.candidates = append(preferred, slices.DeleteFunc(pl.candidates, func(c candidate) bool { return !c.Fallback })...)
-}
-
-// keepNotifying clears Added on the checks of a table that replaces another profile's table, if
-// that table had a previously released check of the same name. Otherwise an upgrade would silence
-// alerts that have sent notifications before.
-func (pl *plan) keepNotifying() {
-	for _, part := range pl.parts {
-		declared := slices.Clone(part.Checks)
-		for _, s := range part.Driver.(*profileData).health {
-			if s.check != nil {
-				declared = append(declared, *s.check)
-			}
-		}
-		for i := range pl.candidates {
-			c := &pl.candidates[i]
-			own := slices.IndexFunc(part.Tables, func(t profiles.Table) bool { return t.Name == c.Table })
-			if own >= 0 && c.table != &part.Tables[own] {
-				c.Added = c.Added && !slices.ContainsFunc(declared, func(old profiles.DeviceCheck) bool {
-					return old.Name == c.Name && old.Table == c.Table && !part.Adds(&old)
-				})
-			}
-		}
-	}
 }
 
 // checkSelector holds the state from which the checks of one device are selected. Only polls use
@@ -208,16 +183,9 @@ func (s *candidateState) recordFault(fault, explained bool) {
 // listChecks builds the list of checks. Those of the profiles come first, so that they can replace
 // the driver's own.
 func (d *device) listChecks(p *plan, applies []bool, points getter) []profiles.DeviceCheck {
-	// A check that replaces a previously released fallback with values must notify as that one did.
-	displaced := map[string]bool{}
 	var list []profiles.DeviceCheck
 	for i, c := range p.candidates {
-		if !applies[i] && !c.Added && d.selector.states[i].hasValue {
-			displaced[c.Name] = true
-		}
-	}
-	for i, c := range p.candidates {
-		switch c.Added = c.Added && !displaced[c.Name]; {
+		switch {
 		case !applies[i]:
 		case c.source >= 0 && !c.summary:
 			list = appendOrMerge(list, p.sources[c.source].withConditions(c.DeviceCheck, points))

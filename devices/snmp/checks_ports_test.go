@@ -99,18 +99,3 @@ func TestResetThatLooksLikeAWrap(t *testing.T) {
 		}
 	}
 }
-
-// TestReleasedChecksStayReleased: an upgrade silences no check of release 0.3.0, and marks the others.
-func TestReleasedChecksStayReleased(t *testing.T) {
-	needs.Time(t)
-	checks, _ := newWatched(t, shippedProfiles(t), isCisco+"E.9.9.13.1.4.1.3.1=1; M.2.2.1.8.1=1").d.Checks()
-	added := map[string]bool{}
-	for _, c := range checks {
-		added[c.Name+" "+c.Table] = c.Added
-	}
-	for check, want := range map[string]bool{"fan fans": false, "port-down interfaces": false, "reboot ": false, "port-speed interfaces": true} {
-		if got, there := added[check]; !there || got != want {
-			t.Errorf("%s: there %v, added %v", check, there, got)
-		}
-	}
-}

@@ -11,9 +11,8 @@ import (
 // line holds the event for a JSON object while the object is being decoded.
 type line struct {
 	model.Event
-	has        setParts
-	raw        []byte
-	invalidKey bool // a standard key had an invalid value, which became a field
+	has setParts
+	raw []byte
 }
 
 // event decodes one object. The event's fields are in scratch. A log shipper cannot correct a
@@ -30,10 +29,6 @@ func (d *plainLogs) event() (model.Event, error) {
 		return model.Event{}, d.err
 	}
 
-	if l.invalidKey && isReserved(l.Name) { // an older release refused this line, so nothing relies on its name
-		d.scratch.add("name", model.String(l.Name))
-		l.Name = "log"
-	}
 	if len(l.raw) > 0 && string(l.raw) != l.Message {
 		l.Raw = l.raw
 	}
@@ -70,7 +65,6 @@ func (d *plainLogs) member(l *line) {
 			return
 		}
 		d.scanner = before
-		l.invalidKey = true
 	}
 	from := len(d.scratch.all)
 	d.field(key)
@@ -101,7 +95,7 @@ func (d *plainLogs) takeStandardKey(l *line, key string) bool {
 			return true
 		}
 	case "name":
-		if name := d.text(); d.allowsName(name) {
+		if name := d.text(); !isReserved(name) && model.CheckName(name) == nil {
 			l.Name, l.has.name = name, true
 			return true
 		}
@@ -112,15 +106,6 @@ func (d *plainLogs) takeStandardKey(l *line, key string) bool {
 		}
 	}
 	return false
-}
-
-// allowsName reports whether a record may give its event this name. For compatibility with older
-// releases, a plain HTTP request may use the names of the node's own events.
-func (d *plainLogs) allowsName(name string) bool {
-	if isReserved(name) {
-		return !d.stream && !d.cfg.ShipperFormats
-	}
-	return model.CheckName(name) == nil
 }
 
 // complete fills the parts that the standard keys left unset. text is the record's JSON.

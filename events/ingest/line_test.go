@@ -41,7 +41,7 @@ var shippedLines = map[string]struct{ line, off, on string }{
 	"no log line":      {`{"level":50,"pri":1,"severity":3,"date":20260115,"PRIORITY":50}`, "- log info  ", ""},
 	"an absurd time":   {`{"time":1e300,"message":"\u0000` + "\xff" + `"}`, "- log info  \x00\uFFFD", ""},
 
-	"a reserved name":                {`{"name":"incident"}`, "- incident info  ", "- log info  "},
+	"a reserved name":                {`{"name":"incident"}`, "- log info  ", ""},
 	"a reserved name in an odd line": {`{"name":"incident","time":"noon"}`, "- log info  ", ""},
 }
 

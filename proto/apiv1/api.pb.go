@@ -3543,6 +3543,7 @@ type ExportContext struct {
 	Found         bool                       `protobuf:"varint,9,opt,name=found,proto3" json:"found,omitempty"`                                                                                // it was discovered by a device, or is part of its parent
 	UsualLabel    string                     `protobuf:"bytes,10,opt,name=usual_label,json=usualLabel,proto3" json:"usual_label,omitempty"`                                                    // its default label
 	Tags          map[string]string          `protobuf:"bytes,11,rep,name=tags,proto3" json:"tags,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`        // its own
+	Kept          []string                   `protobuf:"bytes,12,rep,name=kept,proto3" json:"kept,omitempty"`                                                                                  // names of the settings that a settings file does not reset by omitting them
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3650,6 +3651,13 @@ func (x *ExportContext) GetUsualLabel() string {
 func (x *ExportContext) GetTags() map[string]string {
 	if x != nil {
 		return x.Tags
+	}
+	return nil
+}
+
+func (x *ExportContext) GetKept() []string {
+	if x != nil {
+		return x.Kept
 	}
 	return nil
 }
@@ -6678,7 +6686,7 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\adefault\x18\x05 \x01(\v2\x16.google.protobuf.ValueR\adefault\x12\x14\n" +
 	"\x05right\x18\x06 \x01(\tR\x05right\x12\x16\n" +
 	"\x06secret\x18\a \x01(\bR\x06secret\x12\x14\n" +
-	"\x05local\x18\b \x01(\bR\x05local\"\xf4\x03\n" +
+	"\x05local\x18\b \x01(\bR\x05local\"\x88\x04\n" +
 	"\rExportContext\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x14\n" +
@@ -6692,7 +6700,8 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\vusual_label\x18\n" +
 	" \x01(\tR\n" +
 	"usualLabel\x12:\n" +
-	"\x04tags\x18\v \x03(\v2&.banyan.api.v1.ExportContext.TagsEntryR\x04tags\x1aS\n" +
+	"\x04tags\x18\v \x03(\v2&.banyan.api.v1.ExportContext.TagsEntryR\x04tags\x12\x12\n" +
+	"\x04kept\x18\f \x03(\tR\x04kept\x1aS\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12,\n" +
 	"\x05value\x18\x02 \x01(\v2\x16.google.protobuf.ValueR\x05value:\x028\x01\x1a7\n" +

@@ -34,7 +34,7 @@
 <Dialog
   help="form/maintenance"
   title="{verb} the maintenance of {name}?"
-  submit="{verb} maintenance"
+  submit="{verb} maintenance{recurs && !mayEndOnce ? ' for good' : ''}"
   danger
   onsubmit={run}
   {close}

@@ -10,8 +10,8 @@ export interface CheckNode {
   /** Its /checks, which has the functions, and below it the overrides. */
   path: string;
   root: string;
-  /** The switch that keeps all its checks, or the new ones, from notifying, as after an upgrade. */
-  quiet?: 'notify' | 'notify_new';
+  /** Whether its checks notify nobody. */
+  quiet?: boolean;
 }
 
 /** What to call it, given the title of its site. */
@@ -49,8 +49,8 @@ async function load(notifying: Record<string, number>, signal: AbortSignal): Pro
     // The setting may be hidden. The node's checks can still be listed, and its alerts are marked.
     const info = await describe(node.path, signal).catch(() => undefined);
     const value = (name: string) => info?.settings.find((setting) => setting.name === name)?.value;
-    node.quiet = (['notify', 'notify_new'] as const).find((name) => value(name) === false);
-    notifying[node.path] = value('notify') === true && !node.quiet ? performance.now() : -Infinity;
+    node.quiet = value('notify') === false;
+    notifying[node.path] = value('notify') === true ? performance.now() : -Infinity;
   });
   return nodes;
 }

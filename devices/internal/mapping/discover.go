@@ -176,7 +176,7 @@ func (g *group) read(b *batch, fields []Field, valid time.Duration) (problem err
 		variable := &g.schema.Variables[i]
 		value, quality := f.as(variable.Type)
 		if quality == Unreadable {
-			if number, is := Padded(b.to, f.Text); is {
+			if number, is := Padded(f.Text); is {
 				f.Value = model.Int64(number)
 				value, quality = f.as(variable.Type)
 			}
@@ -202,10 +202,11 @@ func (g *group) read(b *batch, fields []Field, valid time.Duration) (problem err
 	return problem
 }
 
-// Padded returns the number that a text with leading zeros stands for, if the publisher reads it as one.
-func Padded(to devices.Publisher, text string) (number int64, is bool) {
+// Padded returns the number that a text with leading zeros stands for, in a variable that is a number
+// already.
+func Padded(text string) (number int64, is bool) {
 	number, err := strconv.ParseInt(text, 10, 64)
-	return number, err == nil && text[0] == '0' && devices.ReadsPadding(to)
+	return number, err == nil && text[0] == '0'
 }
 
 // as gives a field the type of its variable.

@@ -5,9 +5,10 @@
 //   - config: The configuration file and the listeners it names.
 //   - subjects: Knows what each alert, transition, override and maintenance window is about, for
 //     the authorizer.
-//   - releases: The table of what differs between releases, and the versions that a node has run.
+//   - releases: The versions that a node has run, and the one that its whole cluster has reached.
 //   - controller: The contract for modules, kinds and their controllers, and Commits, the only
 //     write path.
+//   - migration: Brings the settings that any release has stored up to date.
 //   - jsonapi: Sends requests to the JSON APIs of other systems, and says whether a failed one may
 //     have had an effect.
 //   - limitedgzip: Stops decompressing an RPC message at its size limit.

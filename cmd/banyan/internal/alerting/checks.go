@@ -99,9 +99,6 @@ func addChecks(t *cli.Table, page *cli.ResultTable) {
 		if cell("severity") != "" {
 			notes = append(notes, "its alerts are "+cell("severity"))
 		}
-		if cell("new") == "true" {
-			notes = append(notes, "new; notifies nobody yet")
-		}
 		detail := strings.TrimPrefix(strings.Join(notes, "; "), "; ")
 		t.Add(cell("path"), cli.OrDash(cell("check")), cell("state"), cli.OrDash(value), cli.OrDash(cell("warning")), cli.OrDash(cell("critical")), source, cli.OrDash(detail))
 	}
@@ -223,9 +220,7 @@ func forEachCheckNode(c *cli.Invocation, cmd *cobra.Command, args []string, do f
 // noteNotificationsOff prints a note if a node's checks are set to notify nobody.
 func noteNotificationsOff(ctx context.Context, c *cli.Invocation, client *cli.Client, node checkNode) {
 	info, err := client.Describe(ctx, node.checks)
-	for _, which := range [][2]string{{"notify", "These checks"}, {"notify_new", "The checks that came with the upgrade"}} {
-		if notify, has := cli.ReadingOf(info, which[0]); err == nil && has && !notify.GetValue().GetBoolValue() {
-			c.Note("%s notify nobody. To switch that on, run `banyan set %s:%s true`.", which[1], node.checks, which[0])
-		}
+	if notify, has := cli.ReadingOf(info, "notify"); err == nil && has && !notify.GetValue().GetBoolValue() {
+		c.Note("These checks notify nobody. To switch that on, run `banyan set %s:notify true`.", node.checks)
 	}
 }

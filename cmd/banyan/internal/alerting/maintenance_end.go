@@ -15,7 +15,7 @@ import (
 )
 
 func newMaintenanceEnd(c *cli.Invocation) *cobra.Command {
-	var thisTime bool
+	var thisTime, forGood bool
 	cmd := &cobra.Command{
 		Use:   "end NAME",
 		Short: "End a maintenance window early, or cancel a planned one",
@@ -23,7 +23,7 @@ func newMaintenanceEnd(c *cli.Invocation) *cobra.Command {
 with an earlier end, for availability reports; a planned one is removed. For an unreachable node
 the request is queued, and a window that is still queued is cancelled.
 
-A recurring window ends for good, unless --this-time is given.`,
+A recurring window needs --this-time or --for-good.`,
 		Example: `  banyan maintenance end 20260131-180000-3fa2c1
   banyan maintenance end patching --this-time`,
 		Args: cobra.ExactArgs(1),
@@ -40,11 +40,14 @@ A recurring window ends for good, unless --this-time is given.`,
 			if thisTime {
 				return endThisTime(ctx, client, args[0], o)
 			}
-			cancelled, err := cancelWindows(ctx, client, args[0], o)
+			windows, err := fetchWindows(ctx, client, args[0])
 			if err != nil {
 				return err
 			}
-			windows, err := fetchWindows(ctx, client, args[0])
+			if !forGood && slices.ContainsFunc(windows, func(w window) bool { return w.recurs }) {
+				return cli.Usagef(cmd, "the window %s recurs: give --this-time to end only this occurrence, or --for-good", cli.Clean(args[0]))
+			}
+			cancelled, err := cancelWindows(ctx, client, args[0], o)
 			if err != nil {
 				return err
 			}
@@ -54,13 +57,12 @@ A recurring window ends for good, unless --this-time is given.`,
 			for _, w := range windows {
 				endWindow(ctx, client, &w, o)
 			}
-			if o.failed == nil && slices.ContainsFunc(windows, func(w window) bool { return w.recurs }) {
-				o.Note("the window has ended for good, and will not recur; --this-time ends only the present occurrence")
-			}
 			return o.result()
 		},
 	}
 	cmd.Flags().BoolVar(&thisTime, "this-time", false, "end only the present occurrence of a recurring window")
+	cmd.Flags().BoolVar(&forGood, "for-good", false, "end a recurring window with all its later occurrences")
+	cmd.MarkFlagsMutuallyExclusive("this-time", "for-good")
 	return cmd
 }
 
@@ -86,7 +88,7 @@ func endThisTime(ctx context.Context, client *cli.Client, name string, o *window
 	}
 	windows = slices.DeleteFunc(windows, func(w window) bool { return w.notBegun || w.inEffect == "false" && w.Stale == "" })
 	if len(windows) == 0 {
-		return &model.Error{Kind: model.KindConflict, Detail: "the window " + cli.Clean(name) + " is not in effect now", Remedy: "to end it for good, leave out --this-time"}
+		return &model.Error{Kind: model.KindConflict, Detail: "the window " + cli.Clean(name) + " is not in effect now", Remedy: "to end all its occurrences, give --for-good"}
 	}
 
 	now := model.TimeOf(time.Now()).String()

@@ -140,6 +140,7 @@ func (r *stateReader) context(c *apiv1.ExportContext) (*settings.Context, error)
 	decoded := &settings.Context{
 		Path: path, Kind: kind, Label: c.GetLabel(), Usual: c.GetUsualLabel(), Revision: revision, Owner: strings.Join(c.GetVia(), " > "),
 		Values: map[string]model.Value{}, Secrets: map[string]bool{}, Fixed: c.GetFixed(), Found: c.GetFound(), Tags: c.GetTags(),
+		Kept: c.GetKept(),
 	}
 	for _, name := range c.GetSecrets() {
 		decoded.Secrets[name] = true

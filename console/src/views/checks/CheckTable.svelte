@@ -117,9 +117,6 @@
             {#if check.severity}<span class="badge" title="The severity of its alerts">
                 Alerts: {check.severity}
               </span>{/if}
-            {#if check.new === 'true'}<span class="badge" title="It came with an upgrade, and notifies nobody yet">
-                New
-              </span>{/if}
           </div>
           {#if check.value || summary(check) || check.overrides}
             <p class="hint narrow">

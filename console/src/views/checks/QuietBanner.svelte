@@ -9,14 +9,13 @@
 
   const [sites, nodes] = [useSites(), useCheckNodes()];
   const names = $derived(nodes.quiet.map((node) => titleOf(node, sites.title(sites.of(node.root)))));
-  const which = $derived(nodes.quiet.some((node) => node.quiet === 'notify') ? 'Checks' : 'New checks');
 </script>
 
 {#if names.length}
   <section class="row" data-tone="warning" aria-label="Notifications of checks">
     <span class="toned row"><Icon name="silent" /></span>
     <p class="grow">
-      <strong>{which} at {names.length > 2 ? plural(names.length, 'node') : names.join(' and ')} notify nobody.</strong>
+      <strong>Checks at {names.length > 2 ? plural(names.length, 'node') : names.join(' and ')} notify nobody.</strong>
       <span class="wide-only">Their alerts are shown here, but are not sent to any channel.</span>
     </p>
     <button class="button compact" onclick={() => openDialog(QuietDialog, {})}>Review…</button>

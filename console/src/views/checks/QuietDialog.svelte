@@ -21,7 +21,7 @@
   const waiting = (node: CheckNode) => alerts.active.filter((a) => isQuiet(a) && a.cause === node.path).length;
 
   async function switchOn(node: CheckNode, name: string) {
-    await write(`${node.path}:${node.quiet}`, { value: true });
+    await write(`${node.path}:notify`, { value: true });
     toast(`Checks at ${name} now notify`);
     if (nodes.quiet.every((other) => other.path === node.path)) close();
   }
@@ -29,8 +29,8 @@
 
 <Dialog help="form/quiet-checks" title="Checks that notify nobody" {action} {close}>
   <p class="soft">
-    After an upgrade, the checks that are new to a node show their state but notify nobody. Review them, accept or
-    override what is normal, and switch notifications on. Alerts that are active then are sent at once.
+    These checks show their state but notify nobody. Review them, accept or override what is normal, and switch
+    notifications on. Alerts that are active then are sent.
   </p>
   {#each nodes.quiet as node (node.path)}
     {const site = $derived(sites.of(node.root))}
@@ -39,9 +39,7 @@
       <div class="grow">
         <strong>{name}</strong>
         {#if !site?.stale}<p class="hint">
-            {plural(waiting(node), 'active alert')}{node.quiet === 'notify_new'
-              ? ' of new checks; the others notify'
-              : ''}
+            {plural(waiting(node), 'active alert')}
           </p>{/if}
       </div>
       {#if site?.stale}

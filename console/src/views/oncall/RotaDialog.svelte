@@ -13,7 +13,6 @@
   import { clock } from '../../state/clock.svelte';
   import { toast, toastFailure } from '../../state/overlays.svelte';
   import { route } from '../../state/route.svelte';
-  import { zone } from '../../state/zone.svelte';
   import Dialog from '../../ui/Dialog.svelte';
   import Icon from '../../ui/Icon.svelte';
   import { addMail } from '../admin/sections';
@@ -39,7 +38,7 @@
 
   let site = $state(saved ? parent(parent(saved.path)) : untrack(() => at));
   let label = $state(saved ? (saved.label ?? '') : 'On call');
-  let timezone = $state(text('timezone', zone.name));
+  let timezone = $state(text('timezone', ''));
   let holidays = $state(text('holidays'));
   let first = $state(
     layerOf({

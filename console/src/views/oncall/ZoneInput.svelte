@@ -4,7 +4,7 @@
   const id = $props.id();
 </script>
 
-<label class="field"><span>Time zone</span><input class="input" required list={id} bind:value /></label>
+<label class="field"><span>Time zone</span><input class="input" placeholder="The node's" list={id} bind:value /></label>
 <datalist {id}>
   {#each Intl.supportedValuesOf('timeZone') as name (name)}<option value={name}></option>{/each}
 </datalist>

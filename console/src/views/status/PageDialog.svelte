@@ -7,7 +7,6 @@
   import { slug } from '../../format/paths';
   import { toast, toastFailure } from '../../state/overlays.svelte';
   import { session } from '../../state/session.svelte';
-  import { zone } from '../../state/zone.svelte';
   import Dialog from '../../ui/Dialog.svelte';
   import { encoded } from '../dashboards/plans';
   import { asTable, newPath, publicUrl, tenantOfPage, type StatusPage } from './pages';
@@ -20,7 +19,7 @@
   let title = $state(stored?.title ?? '');
   let typedName = $state<string>();
   let rows = $state(stored?.rows.map((row) => ({ ...row })) ?? []);
-  let timezone = $state(stored?.timezone ?? zone.name);
+  let timezone = $state(stored?.timezone ?? '');
   let files = $state<FileList>();
   let dropsLogo = $state(false);
 
@@ -83,7 +82,7 @@
     <label class="field">
       <span>Time zone</span>
       <select class="input" bind:value={timezone}>
-        {#each zones as one (one)}<option>{one}</option>{/each}
+        {#each zones as one (one)}<option value={one}>{one || "The node's"}</option>{/each}
       </select>
     </label>
   </div>

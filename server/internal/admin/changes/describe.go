@@ -10,6 +10,7 @@ import (
 	"banyan/proto"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/core/migration"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -81,7 +82,7 @@ func (s *Service) removedBy(r store.Remove) (gone []tree.Context) {
 
 // add appends an entry without items.
 func (d *entryBuilder) add(op string, c *tree.Context) *entry {
-	e := entry{Op: op, Path: c.Path, Kind: c.Schema.Kind, Context: keyOf(c.ID)}
+	e := entry{Op: op, Path: c.Path, Kind: c.Schema.Kind, Context: keyOf(c.ID), Revision: migration.Revision(c.Schema)}
 	if tenant, inside := isolation.At(d.cfg.Tree, c.Path); inside {
 		e.Tenant = keyOf(tenant.ID)
 	}
@@ -234,7 +235,7 @@ func (d *entryBuilder) remove(ctx context.Context, c *tree.Context) {
 		f := field{Name: c.Schema.Settings[i].Name}
 		v := valueOf(c, f)
 		if current != nil && !defaultOf(c.Schema, f).Equal(defaultOf(current, f)) {
-			v = c.Setting(i) // it keeps the default of an earlier release
+			v = c.Setting(i) // its pin is yet to be stored
 		}
 		switch {
 		case c.Schema.Settings[i].Secret:

@@ -12,6 +12,7 @@ import (
 	"banyan/internal/batchid"
 	"banyan/model"
 	"banyan/proto"
+	"banyan/server/internal/core/controller"
 	"banyan/tree"
 )
 
@@ -82,6 +83,8 @@ type entry struct {
 	About []item `json:"about,omitempty"`
 	// TooLarge means that the values did not fit, so that Items has only the names.
 	TooLarge bool `json:"too_large,omitempty"`
+	// Revision is the migration.Revision of its settings.
+	Revision int `json:"revision,omitempty"`
 
 	Undoes   []string `json:"undoes,omitempty"`   // the IDs of the entries that it undoes
 	Restores string   `json:"restores,omitempty"` // the removed context that this new one continues
@@ -166,10 +169,7 @@ func valueOf(c *tree.Context, f field) model.Value {
 	case sortTag:
 		return textOrNone(proto.TagsOf(c.Extra)[f.Name])
 	}
-	if at := c.Schema.SettingIndex(f.Name); at >= 0 && at < len(c.Settings) {
-		return c.Settings[at]
-	}
-	return model.Value{}
+	return controller.Stored(c, f.Name)
 }
 
 // defaultOf returns what applies to a field that is not set.

@@ -40,7 +40,7 @@ func (s *Service) start(ctx context.Context) error {
 	}
 	s.mu.Lock()
 	if !found || decode(stored, &s.extent) != nil {
-		s.extent = extent{Cause: causeNotRecorded, Paused: !s.cfg.Releases.NewSince(releases.ChangeLog).IsZero()}
+		s.extent = extent{Cause: causeNotRecorded, Paused: !s.cfg.Releases.History().Reached(releases.Format6).IsZero()}
 	}
 	s.mu.Unlock()
 
@@ -83,7 +83,7 @@ func (s *Service) isRecording() bool {
 
 // whyPaused returns the cause of the gap that changes fall into now, or "".
 func (s *Service) whyPaused() string {
-	if !s.cfg.Releases.AllCan(releases.ChangeLog) { // an older release would neither record them nor delete replaced secrets
+	if !s.cfg.Releases.AllRun(releases.Format6) { // an older release would neither record them nor delete replaced secrets
 		return causeNotRecorded
 	}
 	if disk := diskspace.Of(s.cfg.Dir); disk.Free < disk.Reserve() { // the reserve is for alerts and the settings themselves

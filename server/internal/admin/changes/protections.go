@@ -20,7 +20,7 @@ var protective = map[string][]string{
 	"allow_doors": {"true"}, "allow_life_safety": {"true"}, "allow_schedules": {"true"}, "allow_drills": {"true"},
 	"operate_outputs": {"true"}, "strict_commands": {"false"}, "protect_commands": {"false"}, "shared": {"true"},
 
-	"notify": {"false"}, "notify_new": {"false"}, "report_blind": {"false"}, "enforce": {"false"}, "staged": {"false"},
+	"notify": {"false"}, "report_blind": {"false"}, "enforce": {"false"}, "staged": {"false"},
 	"record": {"false"}, "backup": {"false"}, "drop": {"true"},
 }
 

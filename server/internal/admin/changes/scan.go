@@ -68,6 +68,7 @@ func (s *Service) scan(ctx context.Context, wanted func(slot) bool, visit func(*
 		}
 		for i := range slices.Backward(r.Entries) {
 			if r.Entries[i].Op != "" {
+				r.Entries[i].migrate()
 				visit(sc.changeAt(r, at, i))
 			}
 		}

@@ -51,7 +51,7 @@ const (
 // for the note's fields, and {site}.
 var wordings = map[cause]struct{ detail, remedy string }{
 	causeOnlyReachability: {"only reachability is watched", "define an alert on a value, or choose a profile that has checks"},
-	causeQuietChecks:      {"the checks notify nobody", "review them, and set notify and notify_new of {about} to true"},
+	causeQuietChecks:      {"the checks notify nobody", "review them, and set notify of {about} to true"},
 	causeSilence: {
 		"a value that a limit watches is pushed, and has no known rhythm, so its silence would go unnoticed",
 		"set missing_for of the definition; a steady rhythm is also learned within a week",

@@ -19,7 +19,6 @@ import (
 	"banyan/server/internal/federation/backups"
 	"banyan/server/internal/federation/linkadmin"
 	"banyan/server/internal/serving/api"
-	"banyan/server/internal/timeseries/query"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
@@ -92,7 +91,7 @@ func (n *System) Module() controller.Module {
 	liveHeap := collectors.GoRuntimeMetricsRule{Matcher: regexp.MustCompile("^/gc/heap/live:bytes$")}
 	return controller.Module{
 		Name:    "system",
-		Kinds:   []controller.Declaration{{Schema: NodeSchema, Kind: controller.Kind{Controller: &nodeController{backups: n.Backups, calls: n.SystemCalls(), decider: n.Router.Decider}, Fixed: true, Shows: unaudited(), Implied: query.Implied}}},
+		Kinds:   []controller.Declaration{{Schema: NodeSchema, Kind: controller.Kind{Controller: &nodeController{backups: n.Backups, calls: n.SystemCalls(), decider: n.Router.Decider}, Fixed: true, Shows: unaudited()}}},
 		Observe: n.observeSettings,
 		Tasks:   []controller.Task{{Name: "system", Run: n.measureSelf}, {Name: "root", Run: n.rotateRootWhenDue}},
 		Metrics: []prometheus.Collector{

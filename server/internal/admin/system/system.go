@@ -35,7 +35,7 @@ var NodeSchema = model.Schema{
 		Name: controller.SettingHosts, Type: model.TypeString, Right: model.RightAdminister, Local: true, Default: model.String("localhost,127.0.0.1,::1"),
 		Description: "Comma-separated DNS names and IP addresses at which users reach the API. They are included in its certificate from the next start.",
 	}}, audit.AuditSettings, backups.BackupSettings, backups.SendSettings, auth.LimitSettings(), logSettings, fleet.SystemSettings,
-		isolation.SystemSettings, auth.SignInSettings, cabling.SystemSettings, query.SystemSettings, changes.SystemSettings),
+		isolation.SystemSettings, auth.SignInSettings, cabling.SystemSettings, query.SystemSettings, changes.SystemSettings, upgrades.SystemSettings),
 	Functions: slices.Concat(audit.AuditFunctions, auth.SessionFunctions, router.ExplainFunctions, backups.BackupFunctions, doctorFunctions, identityFunctions,
 		cluster.Functions, fleet.SystemFunctions, tasks.SystemFunctions, cabling.SystemFunctions, upgrades.SystemFunctions, support.SystemFunctions,
 		tunnels.SystemFunctions),
@@ -90,7 +90,7 @@ func (n *System) measureSelf(ctx context.Context) error {
 	defer ticker.Stop()
 	for {
 		n.jumps.Look(n.Now(), time.Now())
-		if c, there := n.Tree.Lookup(controller.SystemPath); there && c.Schema.Hash == n.Kinds[controller.KindNode].Schema.Hash {
+		if c, there := n.Tree.Lookup(controller.SystemPath); there {
 			n.PublishSelf(&c)
 		}
 		select {

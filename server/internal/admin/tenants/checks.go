@@ -16,7 +16,7 @@ import (
 // where their paths are free. An older release can load these contexts, as it loads the node's own. They
 // have no labels. With labels, an exported settings file would list them, and that file could then not
 // create the tenant on another node.
-func (s *Service) missingChecks(tenant model.Path, notify bool) (changes []store.Change) {
+func (s *Service) missingChecks(tenant model.Path) (changes []store.Change) {
 	add := func(at model.Path, kind string, settings []store.Setting) {
 		schema := s.Kinds[kind].Schema
 		changes = append(changes, store.PutSchema{Schema: schema}, store.Create{ID: s.Commits.NewID(), Path: at, Schema: schema.Hash, Settings: settings})
@@ -24,7 +24,8 @@ func (s *Service) missingChecks(tenant model.Path, notify bool) (changes []store
 	free := slices.DeleteFunc(checks.Places(tenant), s.Router.Has)
 	if _, there := checks.Of(s.Tree, tenant); !there && len(free) > 0 {
 		var settings []store.Setting
-		if !notify {
+		node, there := checks.Of(s.Tree, model.Root) // while its checks notify nobody, nor do those of a new tenant
+		if !there || !node.SettingNamed(checks.SettingNotify).Bool() {
 			settings = []store.Setting{{Name: checks.SettingNotify, Value: model.Bool(false)}}
 		}
 		add(free[0], checks.Kind, settings)
@@ -38,13 +39,12 @@ func (s *Service) missingChecks(tenant model.Path, notify bool) (changes []store
 	return changes
 }
 
-// completeChecks creates the contexts for checks that an existing tenant lacks. Checks that are new to it
-// notify nobody.
+// completeChecks creates the contexts for checks that an existing tenant lacks.
 func (s *Service) completeChecks(ctx context.Context, tenant *tree.Context) {
 	if homeOf(tenant) != tenant.Path {
 		return
 	}
-	if err := s.create(ctx, tenant, s.missingChecks(tenant.Path, false)); err != nil && ctx.Err() == nil {
+	if err := s.create(ctx, tenant, s.missingChecks(tenant.Path)); err != nil && ctx.Err() == nil {
 		s.Log.Warn("a tenant's checks cannot be set up now", "tenant", tenant.Path, "error", err)
 	}
 }

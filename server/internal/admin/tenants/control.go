@@ -9,7 +9,6 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/builtin"
-	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/router"
@@ -163,8 +162,7 @@ func (s *Service) provision(ctx context.Context, path model.Path, withUsers bool
 			add(folder[0], controller.KindFolder, folder[1], nil)
 		}
 		add("alerts/device-down", alerts.KindDefinition, "", deviceDown(path))
-		node, _ := checks.Of(s.Tree, model.Root) // while its checks notify nobody, nor do those of a new tenant
-		changes = append(changes, s.missingChecks(path, node.Schema != nil && node.SettingNamed(checks.SettingNotify).Bool())...)
+		changes = append(changes, s.missingChecks(path)...)
 	}
 	return s.create(ctx, &tenant, changes)
 }

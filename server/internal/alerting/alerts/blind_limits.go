@@ -124,7 +124,7 @@ func (e *engine) checkMayBeBlind(in *instance) bool {
 	}
 	pushed := strings.HasPrefix(in.kind, "mqtt.") || slices.Contains(blind.PushingKinds, in.kind)
 	needsScan := pushed || in.blindHandle.Tracked() || c.state == checks.StateUnknown
-	return needsScan && e.Checks.QuietFor(in.path, c.Added).IsRoot()
+	return needsScan && e.Checks.Quiet(in.path).IsRoot()
 }
 
 // namesExactly reports whether the definition names the instance's variable without a wildcard.

@@ -69,6 +69,7 @@ func (s *Service) createBuiltins(ctx context.Context) error {
 		if _, mounted := mounts.At(path); taken || mounted || len(below) > 0 {
 			continue
 		}
+		s.engine.appearances.note(name)
 		changes = append(changes, store.Create{ID: s.Commits.NewID(), Path: path, Schema: schema.Hash, Settings: builtin.Settings(name)})
 	}
 	if len(changes) == 0 {

@@ -3,6 +3,7 @@ package alerts
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"banyan/devices"
 	"banyan/model"
@@ -36,6 +37,7 @@ type checkState struct {
 	presence     presence
 	supersededBy *definition // an older built-in definition that raises this variable's alerts instead
 
+	appeared      time.Time // when the check came with an upgrade, until it has passed once; otherwise zero
 	reading       rule.Reading
 	state, detail string
 	judgedAt      model.Time

@@ -25,8 +25,14 @@ const lossesEvery = 5 * time.Second
 func (e *engine) checkVerdict(in *instance) (verdict lifecycle.Verdict, reason string) {
 	c := in.check
 	in.level = rule.OK
+	if c.judgedAt == 0 {
+		c.appeared = e.appearanceOfCheck(in)
+	}
 	c.judgedAt = e.now
 	verdict, reason = e.readCheck(in)
+	if verdict == lifecycle.Clear {
+		c.appeared = time.Time{}
+	}
 
 	c.state = checks.StateName(in.level, verdict == lifecycle.Unknown, c.unused())
 	c.detail = reason
@@ -109,7 +115,7 @@ func (e *engine) readRow(in *instance) (lifecycle.Verdict, string) {
 	case undecided != "":
 		return lifecycle.Unknown, undecided
 	case err != nil:
-		if e.Checks.QuietFor(in.path, c.Added).IsRoot() && c.Enabled { // definition-failing would notify
+		if e.Checks.Quiet(in.path).IsRoot() && c.Enabled { // definition-failing would notify
 			in.def.fail(in, "the check "+c.Name, err)
 		}
 		return lifecycle.Unknown, lifecycle.Shorten("its check cannot be evaluated: "+err.Error(), lifecycle.MaxValueBytes)

@@ -63,6 +63,7 @@ type engine struct {
 	next         *flushRound                // the writer's next round
 	due          []dueAction                // corrective actions that wait to run
 
+	appearances    *appearances
 	windowsApplied bool
 	started, swept model.Time
 	lastBlindScan  model.Time
@@ -131,7 +132,6 @@ type instance struct {
 	sources        []model.Path            // of that result, if it is about no single context
 	ended          series.Names            // the inputs that were not good when it went over the limit
 	began          model.Time              // when that was; zero after a restart
-	inputsAdded    time.Time               // times the delay of the critical level
 	check          *checkState             // nil unless a check decides it
 	delayOverride  *delayOverride          // nil unless it is of device-down, and an override applies
 	level          rule.Level              // of its latest input, if it has levels

@@ -23,11 +23,7 @@ func (e *engine) windowOf(in *instance, open *maintenance.Set) (window model.Pat
 	if in.def.builtin != builtinChecks {
 		return window, false
 	}
-	added := in.Record.Maintenance == e.Checks.QuietFor(in.def.path, true) // until its check is known again
-	if in.check != nil {
-		added = in.check.Added
-	}
-	if quiet := e.Checks.QuietFor(in.def.path, added); !quiet.IsRoot() {
+	if quiet := e.Checks.Quiet(in.def.path); !quiet.IsRoot() {
 		return quiet, !window.IsRoot()
 	}
 	return window, false
@@ -114,6 +110,7 @@ func (e *engine) applyWindows(in *instance) {
 		e.markDirty(in)
 	}
 	if by != r.Maintenance {
+		e.markUnsilenced(in, by)
 		e.setMaintenance(in, by)
 	}
 }

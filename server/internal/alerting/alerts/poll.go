@@ -19,7 +19,6 @@ import (
 	"banyan/server/internal/alerting/alerts/template"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
-	"banyan/server/internal/core/releases"
 	"banyan/server/internal/timeseries/query"
 )
 
@@ -74,8 +73,6 @@ func (e *engine) runQueries(ctx context.Context) error {
 			if d.poll == nil || d.poll.spec != d.spec {
 				who := d.author.Principal
 				d.poll = &poll{spec: d.spec, Observer: series.Observer{Evaluator: series.NewEvaluator(d.rule, e.rangeOf(who, d.rule.Query)), Query: e.Query, Records: e.Records, Who: who}}
-				d.poll.Added = e.addedVariables
-				d.poll.PatternsSince = e.Releases.NewSince(releases.PatternsMatchPlainNames)
 			}
 			if p := d.poll; e.now >= p.due || time.Duration(p.due-e.now) > d.rule.Every { // or the clock was set back
 				p.running = true
@@ -168,7 +165,6 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 			if o.Good != nil && s.Verdict == lifecycle.Raise && !in.activeOrPending() {
 				in.inputs = o.Good.Agreeing(s.Labels)
 				in.ended = o.Ended
-				in.inputsAdded = o.InputsAdded(s.Labels)
 				in.began = model.TimeOf(p.Time)
 			}
 			outage, _ := e.outageOf(s)

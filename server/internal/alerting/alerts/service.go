@@ -8,7 +8,6 @@ import (
 
 	"banyan/access"
 	"banyan/model"
-	"banyan/peering"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/alerting/alerts/blind"
 	"banyan/server/internal/alerting/alerts/drill"
@@ -25,7 +24,6 @@ import (
 	"banyan/server/internal/federation/fleet/sitetrial"
 	recorder "banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/query"
-	"banyan/tree"
 
 	"connectrpc.com/connect"
 	"github.com/prometheus/client_golang/prometheus"
@@ -48,8 +46,6 @@ type Config struct {
 	AwaitsReport func(model.Address, model.Time) bool
 	// Restarting reports whether a restart explains for now that a link is down.
 	Restarting func(link string) bool
-	// Upgraded returns the recent upgrade of the node that owns a mounted context.
-	Upgraded func(c *tree.Context) peering.Upgraded
 	// FailedUpgrade returns the /system of the site that has stopped a roll-out, if one has.
 	FailedUpgrade func() (model.Path, bool)
 	// API returns the node's API, which is made after this module.
@@ -88,10 +84,11 @@ func New(cfg Config) *Service {
 		Env: &s.Config.Env, History: cfg.History, Selects: s.engine.selectsForBlind, Outage: s.engine.outageAt,
 		AwaitsReport: cfg.AwaitsReport, DownDelay: s.engine.delayOverrideAt,
 	}, &s.engine.mu)
+	s.engine.appearances = newAppearances(&s.Config.Env)
 	s.engine.drills = drill.New(cfg.Env)
 	s.engine.openWindows.Store(new(maintenance.Set))
 	s.index = index.New(index.Config{
-		Env: cfg.Env, Router: cfg.Router, KnowsDrills: cfg.Checks.KnowsDrills, Windows: func() index.Windows { return s.engine.openWindows.Load() },
+		Env: cfg.Env, Router: cfg.Router, Windows: func() index.Windows { return s.engine.openWindows.Load() },
 	})
 	s.server = &server{endpoint.Server{Env: cfg.Env, Router: cfg.Router, Index: s.index, API: cfg.API, Explainer: cfg.Explainer}}
 	return s
@@ -108,6 +105,9 @@ func (s *Service) Module() controller.Module {
 			{Schema: openSchema, Kind: controller.Kind{Controller: openAlerts{engine: e}, Fixed: true}},
 		},
 		Start: func(ctx context.Context) error {
+			if err := e.appearances.load(ctx); err != nil {
+				return err
+			}
 			if err := s.createBuiltins(ctx); err != nil {
 				return err
 			}
@@ -116,6 +116,7 @@ func (s *Service) Module() controller.Module {
 		Metrics: []prometheus.Collector{metrics.Collector(s.figures)},
 		Tasks: []controller.Task{
 			{Name: "drills", Run: e.drills.Run},
+			{Name: "first appearances of checks", Run: e.appearances.run},
 			{Name: "rhythms of watched values", Run: e.blind.RunSaves},
 			{Name: "history of watched values", Run: e.blind.RunSeeding},
 			{Name: "sources of watched models", Run: e.runSourceListing},

@@ -132,7 +132,7 @@ func (e *engine) suppose(in *instance, w *Watch, itself bool, viewer *author) {
 	d := in.def
 	visible := func() bool { return viewer.sees(e.decider, in.path, in.kind, model.EntryVariable, in.variable) }
 	if c := in.check; c != nil {
-		switch quiet := e.Checks.QuietFor(in.path, c.Added); {
+		switch quiet := e.Checks.Quiet(in.path); {
 		case !in.watchesDevice() || !visible():
 		case quiet.IsRoot() || c.supersededBy != nil:
 			w.Checks++

@@ -98,14 +98,11 @@ func (s *Service) Module() controller.Module {
 	return controller.Module{
 		Name: "checks",
 		Kinds: []controller.Declaration{
-			{Schema: Schema, Kind: controller.Kind{Controller: functions{Service: s}, Fixed: true, Implied: implied, Shows: map[string]bool{functionList: true, FunctionExportLearned: true}}},
+			{Schema: Schema, Kind: controller.Kind{Controller: functions{Service: s}, Fixed: true, Shows: map[string]bool{functionList: true, FunctionExportLearned: true}}},
 			{Schema: overrideSchema, Kind: controller.Kind{Controller: overrides{Service: s}, Folder: Path}},
 		},
 		Start: func(ctx context.Context) error {
-			if err := s.createQuiet(ctx); err != nil {
-				return err
-			}
-			if err := s.silenceAddedChecks(ctx); err != nil {
+			if err := s.createSwitch(ctx); err != nil {
 				return err
 			}
 			if err := s.windows.load(ctx); err != nil {
@@ -114,7 +111,7 @@ func (s *Service) Module() controller.Module {
 			return s.Learned.load(ctx)
 		},
 		Tasks: []controller.Task{
-			{Name: "what checks learn", Run: s.Learned.run}, {Name: "the windows of checks", Run: s.windows.run}, {Name: "the upgrade of checks", Run: s.finishUpgrade},
+			{Name: "what checks learn", Run: s.Learned.run}, {Name: "the windows of checks", Run: s.windows.run},
 		},
 		Checks: s.findings,
 	}

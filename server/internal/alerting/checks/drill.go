@@ -7,7 +7,6 @@ import (
 	"banyan/access"
 	"banyan/internal/invalid"
 	"banyan/model"
-	"banyan/server/internal/core/releases"
 	"banyan/tree"
 )
 
@@ -37,9 +36,6 @@ var drillFunction = model.Function{
 	},
 }
 
-// KnowsDrills reports whether every member of a cluster can tell a drill from an alert.
-func (s *Service) KnowsDrills() bool { return s.cfg.Releases.AllCan(releases.Drills) }
-
 // drill validates a call of drillFunction and starts the drill.
 func (s *Service) drill(ctx context.Context, at *tree.Context, by access.Principal, path model.Path, asked model.Value, cutOff bool) ([]model.Argument, error) {
 	if err := mayBelow(s.cfg.Tree, s.cfg.Router.Decider(), by, path, model.RightOperate); err != nil {
@@ -59,8 +55,6 @@ func (s *Service) drill(ctx context.Context, at *tree.Context, by access.Princip
 		return nil, &model.Error{Kind: model.KindConflict, Detail: "the device is disabled, so its failure would raise no alert", Remedy: "enable it"}
 	case !at.SettingNamed(drillSetting.Name).Bool():
 		return nil, &model.Error{Kind: model.KindConflict, Detail: "drills are switched off", Remedy: "set allow_drills of /checks at the device's node"}
-	case !s.KnowsDrills():
-		return nil, &model.Error{Kind: model.KindConflict, Detail: "a member of the cluster would take a drill for a real alert", Remedy: "upgrade and start all members"}
 	}
 
 	id, warning, err := s.cfg.Engine().StartDrill(ctx, path, length, cutOff, by)

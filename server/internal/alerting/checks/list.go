@@ -37,7 +37,7 @@ var columns = []model.Column{
 	{Name: "overrides", Type: model.TypeString}, {Name: "learns", Type: model.TypeBool}, {Name: "alert", Type: model.TypeString},
 	{Name: "detail", Type: model.TypeString}, {Name: "description", Type: model.TypeString}, {Name: "threshold_unit", Type: model.TypeString},
 	{Name: "plain", Type: model.TypeBool}, {Name: "where", Type: model.TypeString}, {Name: "by_state", Type: model.TypeBool},
-	{Name: "lost", Type: model.TypeBool}, {Name: "new", Type: model.TypeBool}, {Name: "severity", Type: model.TypeString}, {Name: "strict", Type: model.TypeBool},
+	{Name: "lost", Type: model.TypeBool}, {Name: "severity", Type: model.TypeString}, {Name: "strict", Type: model.TypeBool},
 }
 
 // list returns a page of the checks that the caller may see. Offsets count all checks, not only the
@@ -142,7 +142,6 @@ func (s *Service) row(state *State) []model.Value {
 	if r.Severity != 0 {
 		severity = r.Severity.String()
 	}
-	held := r.Added && s.QuietFor(state.Path, true) != s.Quiet(state.Path)
 	text := model.String
 	return []model.Value{
 		model.Ref(model.Address{Path: state.Path}), model.Ref(model.Address{Path: r.Device}), text(cmp.Or(c.Label, state.Label, state.Path.Base())),
@@ -151,7 +150,7 @@ func (s *Service) row(state *State) []model.Value {
 		text(string(source)), text(string(warning)), text(string(critical)),
 		text(strings.Join(r.Overrides, ",")), model.Bool(r.Learn != "" && !state.InUse || warning == rule.FromLearned), text(state.Alert), text(detail), text(r.Description), text(thresholdUnit),
 		model.Bool(plain(r.DeviceCheck)), text(selected(r.DeviceCheck)), model.Bool(r.Warning.When+r.Critical.When != ""),
-		model.Bool(state.Lost), model.Bool(held), text(severity), model.Bool(l.Strict),
+		model.Bool(state.Lost), text(severity), model.Bool(l.Strict),
 	}
 }
 

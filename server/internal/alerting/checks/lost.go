@@ -17,7 +17,7 @@ import (
 // their parts, so that the loss of a line card with a hundred sensors is one alert. The engine
 // evaluates it. Its delay outlasts the start of a large device, which lists its parts late.
 var PartLost = profiles.DeviceCheck{
-	Name: "part-lost", Variable: devices.VariableState, Warning: profiles.Level{When: "false"}, Delay: 15 * time.Minute, Transient: "true", Live: true, Added: true,
+	Name: "part-lost", Variable: devices.VariableState, Warning: profiles.Level{When: "false"}, Delay: 15 * time.Minute, Transient: "true", Live: true,
 	Message:     "{device}: {measure}",
 	Description: "Parts that were watched are gone, unreadable or in an unknown state. The device's checks list them as unknown. Repair them, or accept the new state.",
 }

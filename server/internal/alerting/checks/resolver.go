@@ -35,7 +35,6 @@ type resolver struct {
 	anyPatterns      bool                   // an override selects by patterns
 	attributesReadAt time.Time
 	quiet            map[model.Path]notifySettings // by scope
-	upgraded         map[model.Path]bool           // the switches whose notify_new is yet to be stored as false
 
 	affected    map[model.Path]bool // devices that Changed has yet to return
 	scopes      map[model.Path]bool // scopes that Sync has yet to return
@@ -113,10 +112,7 @@ func (s *Service) apply(c *tree.Context) {
 	switch {
 	case c.Schema.Kind == Kind:
 		scope := Scope(c.Path)
-		quiet := notifySettings{c.Path, c.SettingNamed(SettingNotify).Bool(), c.SettingNamed(SettingNotifyNew).Bool()}
-		if !quiet.notifyNew {
-			delete(s.upgraded, c.Path)
-		}
+		quiet := notifySettings{c.Path, c.SettingNamed(SettingNotify).Bool()}
 		if was, known := s.quiet[scope]; !known || was != quiet {
 			s.quiet[scope] = quiet
 			s.scopes[scope] = true

@@ -5,7 +5,6 @@ import (
 
 	"banyan/access"
 	"banyan/model"
-	"banyan/server/internal/core/releases"
 )
 
 // Kinds of contexts.
@@ -26,11 +25,8 @@ var (
 	sparePath = model.MustPath("/device-checks")
 )
 
-// The switches of the context at Path.
-const (
-	SettingNotify    = "notify"
-	SettingNotifyNew = "notify_new"
-)
+// SettingNotify is the switch of the context at Path.
+const SettingNotify = "notify"
 
 // Settings, which are also parameters of the function set.
 const (
@@ -120,10 +116,7 @@ var Schema = model.Schema{
 	Kind: Kind, Description: "The checks that come with the devices of this node. Overrides are below it.",
 	Settings: []model.Setting{{
 		Name: SettingNotify, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
-		Description: "Whether the alerts of checks are notified. It is false after an upgrade from a release without checks.",
-	}, {
-		Name: SettingNotifyNew, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
-		Description: "Whether that includes the built-in checks that release " + releases.AddedChecks.LastWithout() + " lacked. It is false after an upgrade from that release.",
+		Description: "Whether the alerts of checks are notified.",
 	}, drillSetting},
 	Functions: []model.Function{
 		{

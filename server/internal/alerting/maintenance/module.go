@@ -5,6 +5,7 @@ package maintenance
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"banyan/access"
 	"banyan/model"
@@ -39,13 +40,27 @@ type windows struct {
 func Module(cfg Config) controller.Module {
 	s := &windows{cfg: cfg}
 	s.authors = runas.NewMonitor(cfg.Env, func(kind string) bool { return kind == Kind }, s.authorProblem)
+	kind := controller.Kind{
+		Controller: s, Implied: runas.Implied, Folder: cfg.Folder,
+		Supplies: map[string]controller.Supplier{"from": s.start, "timezone": controller.NodeZone("at")},
+	}
 	return controller.Module{
 		Name:    "maintenance",
-		Kinds:   []controller.Declaration{{Schema: schema, Kind: controller.Kind{Controller: s, Implied: runas.Implied, Folder: cfg.Folder}}},
+		Kinds:   []controller.Declaration{{Schema: schema, Kind: kind}},
 		Observe: s.authors.Observe,
 		Checks:  s.findings,
 		Tasks:   []controller.Task{{Name: "authors of maintenance windows", Run: s.authors.Run}},
 	}
+}
+
+// start supplies the start of a window that has none, which would otherwise cover all of the past in
+// reports. A window that is over already covers no time.
+func (s *windows) start(p *controller.Proposal) model.Value {
+	start := model.TimeOf(s.cfg.Now().Truncate(time.Second))
+	if until := p.After("until").Time(); until != 0 {
+		start = min(start, until-1)
+	}
+	return model.Instant(start)
 }
 
 // Check refuses a window that has no clear schedule, and records its author.

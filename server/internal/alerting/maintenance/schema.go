@@ -27,12 +27,12 @@ var schema = model.Schema{
 	Settings: slices.Concat([]model.Setting{
 		setting(settingEnabled, model.TypeBool, model.Bool(true), "False switches the window off."),
 		text("paths", "Patterns separated by commas. The window covers matching contexts and definitions, and everything below them."),
-		setting("from", model.TypeTime, model.Value{}, "Not before this time."),
+		setting("from", model.TypeTime, model.Value{}, "Not before this time. Without it, the time at which the window is stored."),
 		setting("until", model.TypeTime, model.Value{}, "Not after this time. A one-off window needs it."),
 		text("at", "Makes the window recur: the time of day when it starts, like 02:00."),
 		setting("duration", model.TypeDuration, model.Duration(0), "How long a recurring window lasts, at most 168h."),
 		text("days", "The days on which it starts, like mon-fri or sat,sun; empty is every day."),
-		setting("timezone", model.TypeString, model.String("UTC"), "The time zone of at and days, like Europe/Berlin."),
+		text("timezone", "The time zone of at and days, like Europe/Berlin. Without it, the node's is stored."),
 		text("comment", "What the window is for."),
 	}, runas.Settings, []model.Setting{
 		text(schedule.SettingEndedEarly, "The times at which single occurrences of a recurring window were ended, separated by commas."),

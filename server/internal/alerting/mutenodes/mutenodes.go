@@ -15,7 +15,6 @@ import (
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/core/releases"
 	"banyan/server/internal/federation/links"
 	"banyan/tree"
 )
@@ -47,24 +46,18 @@ type Service struct {
 	// sites holds the sites that are reported as mute or have an alert of this node, by the path of
 	// their /system. It belongs to the goroutine of run.
 	sites map[model.Path]*site
-	// gatherUntil is when the first findings after an upgrade are reported. It is zero from then on.
-	gatherUntil time.Time
 }
 
-// site is a node below that cannot store alerts, or a summary of several.
+// site is a node below that cannot store alerts.
 type site struct {
 	peering.MuteNode
 	first time.Time // when it was first reported
 	last  time.Time // when it was last reported, or was unreachable
-
-	summary *site        // the summary whose alert covers it, or nil
-	members []model.Path // of a summary
-	names   []string     // of its members
 }
 
 // isDue reports whether the site needs an alert of its own, unless a tier in between has one.
 func (s *site) isDue(now time.Time) bool {
-	return s.summary == nil && s.last.Equal(now) && now.Sub(s.first) >= time.Duration(s.Links-1)*headStart
+	return s.last.Equal(now) && now.Sub(s.first) >= time.Duration(s.Links-1)*headStart
 }
 
 // New makes the module.
@@ -91,10 +84,6 @@ func (s *Service) run(ctx context.Context) error {
 	own, _ := s.raised()
 	for path := range own {
 		s.sites[path] = &site{last: time.Now()}
-	}
-
-	if s.cfg.Releases.NewSince(releases.NodeAlerts).Equal(s.cfg.Started) {
-		s.gatherUntil = time.Now().Add(gatherFor)
 	}
 
 	for backoff.Sleep(ctx, scanEvery) {
@@ -137,15 +126,7 @@ func (s *Service) track(now time.Time) bool {
 			s.sites[path] = &site{first: now}
 		}
 		s.sites[path].MuteNode = n
-		s.sites[path].stillMute(now)
-	}
-
-	if now.Before(s.gatherUntil) {
-		return false
-	}
-	if !s.gatherUntil.IsZero() {
-		s.gatherUntil = time.Time{}
-		summarize(s.sites)
+		s.sites[path].last = now
 	}
 	return len(s.sites) > 0
 }
@@ -180,16 +161,13 @@ func (s *Service) updateAlerts(ctx context.Context, now time.Time) {
 		switch {
 		// An unreachable site has not recovered.
 		case stale && overlay.Before == 0:
-			entry.stillMute(now)
+			entry.last = now
 		case recovered && own[path]:
 			_ = s.cfg.Alerts.ReceiveAs(ctx, builtin.NotStored, path, []alerts.External{{}})
 		case recovered:
 			delete(s.sites, path)
 		case entry.isDue(now) && !own[path] && !below[path]:
-			alert := alerts.External{Active: true, Label: entry.Name, Message: entry.Name + " cannot store alerts", Description: entry.description(), Named: entry.members}
-			if len(entry.members) == 0 {
-				alert.Message += ": check its disk"
-			}
+			alert := alerts.External{Active: true, Label: entry.Name, Message: entry.Name + " cannot store alerts: check its disk", Description: description}
 			_ = s.cfg.Alerts.ReceiveAs(ctx, builtin.NotStored, path, []alerts.External{alert})
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"banyan/access"
 	"banyan/fault"
 	"banyan/model"
-	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/runas"
 )
 
@@ -90,7 +89,7 @@ func (s *Service) authorshipOf(r *route) (authorship, *access.Decider) {
 // longer author a route.
 func (d *dispatcher) rememberRights() {
 	decider := d.cfg.Router.Decider()
-	if decider == d.rightsRecordedFrom || !d.cfg.Releases.AllCan(releases.RoutesReachSomebody) { // an older leader would let the records become outdated
+	if decider == d.rightsRecordedFrom {
 		return
 	}
 	d.rightsRecordedFrom = decider

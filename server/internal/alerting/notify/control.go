@@ -16,7 +16,6 @@ import (
 	"banyan/server/internal/alerting/oncall"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
-	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/runas"
 	"banyan/tree"
 	"banyan/yamlfile"
@@ -227,7 +226,7 @@ func (c routes) Check(_ context.Context, p *controller.Proposal) error {
 	}
 	for _, use := range r.targetRefs() {
 		if _, given := p.Given(use.setting); given {
-			if err := checkChannel(p, use, c.service.isTarget); err != nil {
+			if err := checkChannel(p, use, isTarget); err != nil {
 				return err
 			}
 		}
@@ -235,9 +234,9 @@ func (c routes) Check(_ context.Context, p *controller.Proposal) error {
 	return nil
 }
 
-// isTarget reports whether a route can name a kind. Older members of a cluster know only channels.
-func (s *Service) isTarget(kind string) bool {
-	return isChannel(kind) || oncall.IsTarget(kind) && s.cfg.Releases.AllCan(releases.PersonalChannels)
+// isTarget reports whether a route can name a kind.
+func isTarget(kind string) bool {
+	return isChannel(kind) || oncall.IsTarget(kind)
 }
 
 // checkChannel refuses a target that does not exist on this node, has the wrong kind, or may not be

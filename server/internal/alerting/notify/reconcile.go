@@ -13,7 +13,6 @@ import (
 	"banyan/server/internal/alerting/notify/paging"
 	"banyan/server/internal/alerting/notify/standby"
 	"banyan/server/internal/core/isolation"
-	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/runas"
 	"banyan/tree"
 )
@@ -160,7 +159,6 @@ func (d *dispatcher) reconcileRoute(c *tree.Context, running bool) {
 		r.tracker.Unreached = d.unreached
 		r.tracker.Escalated = func(alert, target string) { r.escalated = append(r.escalated, escalation{alert, target}) }
 		r.tracker.Resolve = func(target string, a *Alert, now time.Time) paging.Recipient { return d.recipient(r, target, a, now) }
-		r.tracker.MayGather = func() bool { return d.cfg.Releases.AllCan(releases.OutageSummaries) }
 	}
 
 	r.route = settings

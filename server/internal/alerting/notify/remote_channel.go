@@ -12,7 +12,6 @@ import (
 	"banyan/server/internal/core/auth/contact"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
-	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/runas"
 	"banyan/tree"
 )
@@ -44,11 +43,6 @@ func (s *Service) signRemote(p *controller.Proposal) error {
 		return invalid.Setting(pagerduty.SettingURL, "leave it empty", "a channel that was created over a link cannot read acknowledgements back")
 	case !signs:
 		return nil
-	case !s.cfg.Releases.AllCan(releases.RemoteChannels):
-		return &model.Error{
-			Kind: model.KindConflict, Detail: "an older version that may still run this node would not limit a channel that is created over a link",
-			Remedy: "finish the upgrade of the node, and of all members of its cluster",
-		}
 	}
 	return runas.Sign(p)
 }

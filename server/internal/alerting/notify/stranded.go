@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"banyan/server/internal/alerting/notify/paging"
-	"banyan/server/internal/core/releases"
 )
 
 // stranded is an urgent notification that a lane cannot deliver at present.
@@ -50,8 +49,6 @@ func (d *dispatcher) findStranded(now time.Time) {
 func (d *dispatcher) unreached(to paging.Recipient, alert string) bool {
 	switch {
 	case to.Problem == "" && len(d.stranded) == 0:
-		return false
-	case !d.cfg.Releases.AllCan(releases.RoutesReachSomebody): // an older leader would never run on_escalate after a skipped step
 		return false
 	case to.Problem != "":
 		return true

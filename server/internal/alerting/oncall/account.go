@@ -130,19 +130,23 @@ func (s *Service) changeContact(r *http.Request, user *tree.Context) (any, error
 	}
 
 	names := slices.Sorted(maps.Keys(given))
-	set := store.Set{Target: controller.Target(user), Expected: user.Version}
+	p := &controller.Proposal{Op: controller.OpSet, At: user, Schema: user.Schema}
 	for _, name := range names {
 		if !slices.ContainsFunc(contact.Settings(), func(known model.Setting) bool { return known.Name == name }) {
 			return nil, invalid.Input("use email, phone, xmpp, telegram, ntfy, quiet_hours or timezone", "%.40q is not a contact setting", name)
 		}
-		if !s.cfg.Releases.CanStore(controller.KindUser, name) {
-			return nil, &model.Error{Kind: model.KindConflict, Detail: "addresses are newer than the cluster version", Remedy: "upgrade and start all members"}
-		}
-		setting := store.Setting{Name: name}
+		setting := model.Argument{Name: name}
 		if given[name] != "" {
 			setting.Value = model.String(given[name])
 		}
-		set.Settings = append(set.Settings, setting)
+		p.Settings = append(p.Settings, setting)
+	}
+	kind := s.cfg.Kinds[controller.KindUser]
+	kind.Supply(p)
+
+	set := store.Set{Target: controller.Target(user), Expected: user.Version}
+	for _, a := range p.Settings {
+		set.Settings = append(set.Settings, store.Setting{Name: a.Name, Value: a.Value})
 	}
 	if err := s.commit(r, user, strings.Join(names, ", "), set); err != nil {
 		return nil, err

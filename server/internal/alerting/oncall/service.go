@@ -60,7 +60,8 @@ func New(cfg Config) *Service {
 func (s *Service) Module() controller.Module {
 	kind := controller.Kind{
 		Controller: s, Folder: Folder, Shows: map[string]bool{functionSchedule: true},
-		Implied: func(_ *tree.Context, setting string) bool { return setting == settingOverrides },
+		Implied:  func(_ *tree.Context, setting string) bool { return setting == settingOverrides },
+		Supplies: map[string]controller.Supplier{settingTimezone: controller.NodeZone("")},
 	}
 	return controller.Module{
 		Name:    "oncall",

@@ -121,7 +121,7 @@ func namedBy(p *controller.Proposal) (users []string) {
 func rotaOf(get func(string) model.Value) (*rota.Rota, error) {
 	r := &rota.Rota{Overrides: overridesOf(get(settingOverrides))}
 	var err error
-	zone := get(settingTimezone).Text()                                        // other tiers could not show "Local"
+	zone := get(settingTimezone).Text()
 	if r.Zone, err = schedule.ParseZone(zone); err != nil || zone == "Local" { // which other tiers could not show
 		return nil, invalid.Setting(settingTimezone, "write it like Europe/Berlin or UTC", "%.60q is not the name of a time zone", zone)
 	}

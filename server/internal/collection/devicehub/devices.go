@@ -16,7 +16,7 @@ import (
 	"banyan/server/internal/collection/disks"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
-	"banyan/server/internal/core/releases"
+	"banyan/server/internal/core/migration"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/subjects"
 	"banyan/store"
@@ -44,7 +44,6 @@ type Hub struct {
 	router   *router.Router
 	profiles *profiles.Registry
 	values   *store.Checkpoint
-	releases *releases.Node
 
 	options     devices.Config // of Manager
 	profilesIn  func(controller.View) *profiles.Registry
@@ -100,7 +99,7 @@ func New(cfg Config) (*Hub, error) {
 	h := &Hub{
 		tree: cfg.Tree, store: cfg.Store, values: cfg.Values, commits: cfg.Commits, allKinds: cfg.Kinds, log: cfg.Log.Named("devices"),
 		router: cfg.Router, profiles: cfg.Profiles, events: cfg.Events, alerts: cfg.Alerts, history: cfg.History,
-		drivers: cfg.Drivers, wake: make(chan struct{}, 1), kinds: map[string]bool{}, releases: cfg.Releases,
+		drivers: cfg.Drivers, wake: make(chan struct{}, 1), kinds: map[string]bool{},
 		specs: map[model.ContextID]devices.Spec{}, touched: map[model.ContextID]bool{}, replaced: map[model.ContextID]bool{},
 		schemas: map[*model.Schema]*model.Schema{}, scraped: map[model.Path]*scrapeTarget{}, deviceSinks: map[model.ContextID]*deviceSink{},
 	}
@@ -262,7 +261,9 @@ func (h *Hub) specOf(ctx context.Context, id model.ContextID) (devices.Spec, boo
 		return devices.Spec{}, false
 	}
 	spec := devices.Spec{ID: id, Path: c.Path, Kind: c.Schema.Kind, Settings: settingsOf(&c)}
-	h.addEarlierDefaults(spec.Settings, &c)
+	for name := range migration.Held(c.Schema) { // a driver knows only today's defaults
+		spec.Settings[name] = c.SettingNamed(name)
+	}
 	if isolation.Root.Contains(c.Path) {
 		spec.Egress = isolation.Egress(h.tree, c.Path)
 	}

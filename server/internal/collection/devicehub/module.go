@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"banyan/devices"
+	"banyan/devices/push"
 	"banyan/server/internal/core/controller"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -23,9 +24,11 @@ func (h *Hub) Module() controller.Module {
 		Metrics: []prometheus.Collector{&deviceMetrics{h}},
 	}
 	for _, schema := range h.Manager.Schemas() {
-		m.Kinds = append(m.Kinds, controller.Declaration{
-			Schema: *schema, Kind: controller.Kind{Controller: h, Whole: true, Folder: controller.DevicesPath, Movable: true},
-		})
+		kind := controller.Kind{Controller: h, Whole: true, Folder: controller.DevicesPath, Movable: true}
+		if schema.Kind == push.Kind {
+			kind.Supplies = map[string]controller.Supplier{push.SettingTimezone: controller.NodeZone(push.SettingHours)}
+		}
+		m.Kinds = append(m.Kinds, controller.Declaration{Schema: *schema, Kind: kind})
 	}
 	return m
 }

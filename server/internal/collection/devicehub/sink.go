@@ -12,7 +12,7 @@ import (
 	"banyan/proto"
 	"banyan/server/internal/collection/disks"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/core/releases"
+	"banyan/server/internal/core/migration"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -204,7 +204,9 @@ func (p *contextSink) Rebind(ctx context.Context, schema *model.Schema) error {
 	if !exists {
 		return nil
 	}
-	encoded = p.hub.keepDefaults(before.Schema, encoded)
+	if encoded, err = migration.Hold(before.Schema, encoded); err != nil {
+		return err
+	}
 	p.hub.declareRates(schema, encoded)
 	if before.Schema.Hash == encoded.Hash {
 		return nil
@@ -350,9 +352,6 @@ func (h *Hub) encoded(schema *model.Schema) (*model.Schema, error) {
 	h.declareRates(schema, encoded)
 	return encoded, nil
 }
-
-// ReadsPadding reports whether padded numbers are still read as an older release read them.
-func (p *contextSink) ReadsPadding() bool { return p.hub.releases.Keeps(releases.PaddedNumbers) }
 
 // StoredChildren lists the contexts directly below this one. A context that is still pending has
 // none.

@@ -41,7 +41,7 @@ func TestGuessesAtADeviceLoginAreLimited(t *testing.T) {
 }
 
 func TestLoginWaitsForTheLastMembersUpgrade(t *testing.T) {
-	tokens := &Tokens{releases: releases.NewNode(nil, nil)}
+	tokens := &Tokens{releases: releases.NewNode(nil)}
 	tokens.releases.SetShared(&releases.Version{})
 	if _, err := tokens.createLogin(t.Context(), nil, tokenTerms{}, nil); model.KindOf(err) != model.KindConflict {
 		t.Errorf("a login that an older member would lose: %v", err)

@@ -6,6 +6,7 @@ import (
 	"banyan/access"
 	"banyan/pki"
 	"banyan/server/internal/core/audit"
+	"banyan/server/internal/core/auth/contact"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/senders"
 	"banyan/tree"
@@ -64,7 +65,10 @@ func (a *Auth) Module() controller.Module {
 	return controller.Module{
 		Name: "auth",
 		Kinds: []controller.Declaration{
-			{Schema: UserSchema, Kind: controller.Kind{Controller: user, Folder: controller.UsersPath, Whole: true, Confidential: true}},
+			{Schema: UserSchema, Kind: controller.Kind{
+				Controller: user, Folder: controller.UsersPath, Whole: true, Confidential: true,
+				Supplies: map[string]controller.Supplier{contact.SettingTimezone: controller.NodeZone(contact.SettingQuietHours)},
+			}},
 			{Schema: roleSchema, Kind: controller.Kind{Controller: &roles{policies: a.Policies}, Folder: controller.RolesPath}},
 			{Schema: foreignSchema, Kind: controller.Kind{Controller: &foreignUsers{policies: a.Policies}, Folder: controller.UsersPath}},
 			{Schema: tokenSchema, Kind: controller.Kind{Controller: a.Tokens, Folder: controller.UsersPath}},

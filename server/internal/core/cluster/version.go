@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"banyan/model"
-	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/releases"
 	"banyan/store"
@@ -84,7 +83,8 @@ func (c *Cluster) raiseVersion(ctx context.Context) error {
 	return nil
 }
 
-// Gate refuses a new context or a setting that the cluster version does not have.
+// Gate refuses a new context or a setting that the cluster version does not have. It refuses all changes
+// while a version from before the previous release may lead, because that could misread any of them.
 func (c *Cluster) Gate(p *controller.Proposal) error {
 	v := c.cfg.Releases.Shared()
 	if v == nil {
@@ -105,6 +105,10 @@ func (c *Cluster) Gate(p *controller.Proposal) error {
 		}
 	}
 
+	if v.Release < releases.Previous {
+		return refuse("", "the way in which settings are stored")
+	}
+
 	settings, known := v.Kinds[p.Schema.Kind]
 	if !known && p.Op == controller.OpCreate {
 		return refuse("", "the kind "+p.Schema.Kind)
@@ -113,9 +117,6 @@ func (c *Cluster) Gate(p *controller.Proposal) error {
 		if !s.Value.IsNone() && !slices.Contains(settings, s.Name) {
 			return refuse(s.Name, "this setting")
 		}
-		if hasRelatedRule(s) && !c.cfg.Releases.AllCan(releases.RelatedRules) {
-			return refuse(s.Name, "a rule with related")
-		}
 	}
 	return nil
 }
@@ -123,13 +124,6 @@ func (c *Cluster) Gate(p *controller.Proposal) error {
 // onTrial returns the error for a change that must wait until an upgrade's trial has ended.
 func onTrial(name, detail string) error {
 	return &model.Error{Kind: model.KindConflict, Name: name, Detail: detail, Remedy: "try again when the upgrade's trial has ended"}
-}
-
-const related = "related"
-
-func hasRelatedRule(s model.Argument) bool {
-	isRules := s.Name == auth.SettingRules && s.Value.Type() == model.TypeTable
-	return isRules && slices.ContainsFunc(s.Value.Table().Columns, func(c model.Column) bool { return c.Name == related })
 }
 
 func (c *Cluster) versionName() string {

@@ -6,7 +6,6 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/proto"
-	"banyan/server/internal/core/releases"
 	"banyan/tree"
 )
 
@@ -115,13 +114,6 @@ func (Passive) Write(context.Context, *tree.Context, string, model.Value) error 
 type Kind struct {
 	Schema     *model.Schema
 	Controller Controller
-	// Earlier is Schema with the oldest defaults that a context of this node can keep, or nil if it
-	// can keep none.
-	Earlier *model.Schema
-	// earlier has one such schema for each release that has changed a default, the oldest first, and
-	// changedDefaults names the settings in which they differ. Both come from the table of releases.
-	earlier         []*model.Schema
-	changedDefaults []string
 	// Fixed means that users cannot create or remove contexts of this kind.
 	Fixed bool
 	// Whole means that the descendants of such a context are part of it, and are removed with it.
@@ -133,6 +125,9 @@ type Kind struct {
 	// Implied reports whether the node supplies a setting's present value, so that settings files
 	// leave it out. The empty name asks about the context itself. It may be nil.
 	Implied func(c *tree.Context, setting string) bool
+	// Supplies has the settings for which the node stores a value of its own if the user gives none. Unlike
+	// an implied one, it is then shown and exported as if the user had given it.
+	Supplies map[string]Supplier
 	// Folder is the path below which contexts of this kind live; the root for anywhere.
 	Folder model.Path
 	// Movable means that the controller tracks its contexts by ID, so that they can move within
@@ -160,16 +155,9 @@ func (k Kinds) Add(schema model.Schema, kind Kind) error {
 	return nil
 }
 
-// Declare adds the kinds of a module as they are on a new node, without earlier defaults.
-func (k Kinds) Declare(kinds []Declaration) error { return DeclareKinds(k, kinds, nil) }
-
-// DeclareKinds adds the kinds of a module, with the earlier defaults that their contexts can keep
-// on a node.
-func DeclareKinds(k Kinds, kinds []Declaration, node *releases.Node) error {
+// Declare adds the kinds of a module.
+func (k Kinds) Declare(kinds []Declaration) error {
 	for _, d := range kinds {
-		if err := d.Kind.addEarlier(d.Schema, node.EarlierDefaults(d.Schema.Kind)); err != nil {
-			return err
-		}
 		if err := k.Add(d.Schema, d.Kind); err != nil {
 			return err
 		}

@@ -33,7 +33,7 @@ type Env struct {
 	Commits  *Commits
 	Kinds    Kinds   // of all modules; complete before the tree is loaded
 	Cluster  Cluster // nil on a single node
-	// Releases says how the versions that the node and its cluster have run affect its behaviour.
+	// Releases says which versions the node has run, and which one its whole cluster has reached.
 	Releases *releases.Node
 }
 

@@ -1,10 +1,4 @@
-// Package releases has the one table of what differs between releases, and the history of the versions
-// that a node has run. Modules ask a Node three things about a row of the table:
-//
-//   - Keeps: does this node keep the old way?
-//   - NewSince: is this new since an upgrade?
-//   - AllCan: can every member of the cluster do it?
-//
-// It does not read old file formats or messages. Their readers stay in their own packages, in files
-// whose names begin with "legacy". No other code names a release.
+// Package releases knows which release this program is, which versions a node has run, and which version
+// all members of its cluster have reached. A module asks it only whether a stored format may be written
+// yet. What a release changes in stored settings is in package migration.
 package releases

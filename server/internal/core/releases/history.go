@@ -58,7 +58,7 @@ func Read(ctx context.Context, s *store.Store) (History, error) {
 // Records returns the changes that store the history.
 func (h History) Records() []store.Change {
 	raw, _ := json.Marshal(h) // it fails only for a year after 9999
-	return []store.Change{store.PutRecord{Space: recordSpace, Key: historyKey, Value: raw}, h.originRecord()}
+	return []store.Change{store.PutRecord{Space: recordSpace, Key: historyKey, Value: raw}}
 }
 
 // With returns the history after a version has started. It drops a trial that was not followed by
@@ -82,21 +82,23 @@ func (h History) With(start Run) History {
 	return h
 }
 
-// UpgradeAfter returns the first change of release after a time, with the release before it, or zeros.
-func (h History) UpgradeAfter(t time.Time) (from Release, at time.Time) {
-	for i := 1; i < len(h); i++ {
-		if h[i].Release > h[i-1].Release && h[i].Since.After(t) {
-			return h[i-1].Release, h[i].Since
-		}
+// Upgraded returns when the node first ran its latest release, or zero if it was created with it.
+func (h History) Upgraded() time.Time {
+	if len(h) == 0 {
+		return time.Time{}
 	}
-	return 0, time.Time{}
+	return h.Reached(h[len(h)-1].Release)
 }
 
-// predates reports whether the node is older than a release.
-func (h History) predates(r Release) bool { return len(h) > 0 && h[0].Release < r }
+// Predates reports whether the node is older than a release, such as "0.5.0".
+func (h History) Predates(release string) bool {
+	r, _ := Parse(release) // no node is older than a bad one
+	return len(h) > 0 && h[0].Release < r
+}
 
-func (h History) hasRun(r Release) bool {
-	return slices.ContainsFunc(h, func(run Run) bool { return run.Release == r })
+// HasRun reports whether the node has run a release, such as "0.5.0".
+func (h History) HasRun(release string) bool {
+	return slices.ContainsFunc(h, func(run Run) bool { return run.Release.String() == release })
 }
 
 // Reached returns when an upgrade brought the node to a release, or past it. That is zero if the node

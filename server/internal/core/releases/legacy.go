@@ -2,7 +2,6 @@ package releases
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"banyan/model"
@@ -29,7 +28,7 @@ func readUnrecorded(ctx context.Context, s *store.Store) (History, error) {
 	case !ran050:
 		return readFromSchema(ctx, s)
 	case len(origin) == 0:
-		return History{{Release: v050}}, nil
+		return History{{Release: 5 * minor}}, nil
 	}
 
 	before, err := Parse(string(origin))
@@ -41,7 +40,7 @@ func readUnrecorded(ctx context.Context, s *store.Store) (History, error) {
 		return nil, err
 	}
 	since, _ := time.Parse(time.RFC3339, string(added)) // zero without the record
-	return History{{Release: before, OrEarlier: true}, {Release: v050, Since: since}}, nil
+	return History{{Release: before, OrEarlier: true}, {Release: 5 * minor, Since: since}}, nil
 }
 
 // readFromSchema recognizes a release by the variables of /system, to which each has added some.
@@ -55,37 +54,14 @@ func readFromSchema(ctx context.Context, s *store.Store) (History, error) {
 			continue
 		}
 
-		release := v020
-		for _, v := range own[i].Schema.Variables {
-			release = max(release, OfVariable(own[i].Schema.Kind, v.Name, Device{}))
+		release := 2 * minor
+		switch has := own[i].Schema.VariableIndex; {
+		case has("disk_written") >= 0: // any later release has left a record
+			release = 4 * minor
+		case has("cluster_diverged") >= 0:
+			release = 3 * minor
 		}
-		return History{{Release: min(release, v040), OrEarlier: true}}, nil // any later one has left a record
+		return History{{Release: release, OrEarlier: true}}, nil
 	}
 	return nil, nil
-}
-
-// Origin returns what 0.5.0 knows instead of a history.
-func (h History) Origin() string {
-	if !h.predates(v050) {
-		return ""
-	}
-	return max(h[0].Release, v030).String()
-}
-
-// originRecord is for 0.5.0, which may run the node again in a cluster or after a failed trial.
-func (h History) originRecord() store.Change {
-	return store.PutRecord{Space: recordSpace, Key: originKey, Value: []byte(h.Origin())}
-}
-
-// releaseBySettings recognizes the releases up to 0.5.0, which do not name themselves in a Version.
-func releaseBySettings(kinds map[string][]string) Release {
-	switch {
-	case slices.Contains(kinds["route"], "combine"):
-		return v050
-	case slices.Contains(kinds["route"], "gather"):
-		return v040
-	case kinds["checks"] != nil:
-		return v030
-	}
-	return v020
 }

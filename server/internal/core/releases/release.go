@@ -17,22 +17,16 @@ const (
 	major         = 1000 * minor
 )
 
-// The releases are not exported, so that modules ask about a change instead of comparing them.
 const (
-	v010 = 1 * minor
-	v020 = 2 * minor
-	v030 = 3 * minor
-	v040 = 4 * minor
-	v050 = 5 * minor
-	v060 = 6 * minor
-	v070 = 7 * minor
-
 	// Current is the release that this program is, or will become. It equals the file VERSION.
-	Current = v070
+	Current = 7 * minor
+	// Previous is the release before, with which a node works fully over links and in a cluster.
+	Previous = 6 * minor
 )
 
-// all lists the releases in order.
-var all = []Release{v010, v020, v030, v040, v050, v060, v070}
+// Format6 is the first release that reads segments of history, compressed last values, the log of
+// cursors and the log of changes.
+const Format6 = 6 * minor
 
 // Parse reads a release such as "0.5.0".
 func Parse(text string) (Release, error) {
@@ -56,14 +50,4 @@ func (r Release) MarshalText() ([]byte, error) { return []byte(r.String()), nil 
 func (r *Release) UnmarshalText(text []byte) (err error) {
 	*r, err = Parse(string(text))
 	return err
-}
-
-// previous returns the release before r.
-func (r Release) previous() (before Release) {
-	for _, other := range all {
-		if other < r {
-			before = other
-		}
-	}
-	return before
 }

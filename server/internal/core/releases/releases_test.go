@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"banyan/model"
 )
+
+const v050, v060 = 5 * minor, 6 * minor
 
 func ran(releases ...Release) (h History) {
 	for i, r := range releases {
@@ -25,8 +25,8 @@ func TestCurrentIsTheFileVERSION(t *testing.T) {
 		t.Fatal(err)
 	}
 	version, _, _ := strings.Cut(strings.TrimSpace(string(text)), "-")
-	if version != Current.String() || all[len(all)-1] != Current {
-		t.Errorf("VERSION is %s, Current is %s, and the releases are %v", version, Current, all)
+	if version != Current.String() || Previous >= Current {
+		t.Errorf("VERSION is %s, Current is %s, and Previous is %s", version, Current, Previous)
 	}
 }
 
@@ -46,66 +46,14 @@ func TestReleasesAreOrderedByTheirNumbers(t *testing.T) {
 	}
 }
 
-func TestRowsAreCompleteAndInOrder(t *testing.T) {
-	for i, r := range table {
-		if !slices.Contains(all, r.Release) || r.Effect == 0 || !strings.HasSuffix(r.Sentence, ".") {
-			t.Errorf("row %d lacks its release, effect or sentence: %+v", i, r)
-		}
-		if i > 0 && r.Release < table[i-1].Release {
-			t.Errorf("row %d is older than the one before", i)
-		}
-		if len(r.Settings) > 0 && (len(r.Kinds) == 0 || r.Old.IsNone()) {
-			t.Errorf("row %d has settings, but no kind or old value", i)
-		}
-	}
-	for v, release := range variables() {
-		if !slices.Contains(all, release) {
-			t.Errorf("%v has no release", v)
-		}
-	}
-}
-
-func TestWhichNodesKeepTheOldWay(t *testing.T) {
-	for _, c := range []struct {
-		history                  History
-		corrections, mqtt, relay bool
-	}{
-		{nil, false, false, false},
-		{ran(v060), false, false, false},
-		{ran(v050, v060), false, false, false},
-		{ran(v040, v060), false, true, true},
-		{ran(v040, v050, v060), false, false, true},
-		{ran(v030, v060), true, true, true},
-		{ran(v020, v060), true, true, true},
-		{ran(v030, v050, v060), true, false, true},
-		{ran(v030, v040, v060), false, true, true},
-	} {
-		n := NewNode(c.history, table)
-		if n.Keeps(Corrections) != c.corrections || n.Keeps(MQTTAvailability) != c.mqtt || n.Keeps(UpgradeRelay) != c.relay {
-			t.Errorf("%+v: got %v, %v and %v", c, n.Keeps(Corrections), n.Keeps(MQTTAvailability), n.Keeps(UpgradeRelay))
-		}
-	}
-}
-
-func TestSinceWhenAChangeIsNew(t *testing.T) {
+func TestWhenANodeWasUpgraded(t *testing.T) {
 	for _, c := range []struct {
 		history History
 		want    time.Time
-	}{
-		{ran(v060), time.Time{}},
-		{ran(v050, v060), time.Time{}},
-		{ran(v040, v060), day(2)},
-		{ran(v030, v040, v050, v060), day(3)},
-	} {
-		if got := NewNode(c.history, table).NewSince(NodeAlerts); !got.Equal(c.want) {
+	}{{nil, time.Time{}}, {ran(v060), time.Time{}}, {ran(v060, v060), time.Time{}}, {ran(v050, v060), day(2)}, {ran(v050, v060, Current, Current), day(3)}} {
+		if got := c.history.Upgraded(); !got.Equal(c.want) {
 			t.Errorf("%v: got %s, want %s", c.history, got, c.want)
 		}
-		if got := HistoryOf(c.history.Value()).Reached(v050); !got.Equal(c.want) {
-			t.Errorf("%v at the tier above: got %s, want %s", c.history, got, c.want)
-		}
-	}
-	if h := HistoryOf(model.TableValue(&model.Table{Columns: columns[:1], Rows: [][]model.Value{{model.String("0.4.0")}}})); h != nil {
-		t.Errorf("another table is read as %v", h)
 	}
 }
 
@@ -132,43 +80,12 @@ func TestAFailedTrialIsForgotten(t *testing.T) {
 	}
 }
 
-func TestWhatAllMembersCan(t *testing.T) {
-	for _, c := range []struct {
-		shared            *Version
-		summaries, drills bool
-	}{
-		{nil, true, true},
-		{&Version{Kinds: map[string][]string{"checks": {}, "route": {"channel"}}}, false, false},
-		{&Version{Kinds: map[string][]string{"route": {"gather"}}}, true, false},
-		{&Version{Kinds: map[string][]string{"route": {"gather", "combine"}}}, true, true},
-		{&Version{Release: Current}, true, true},
-	} {
-		n := NewNode(nil, table)
-		n.SetShared(c.shared)
-		if n.AllCan(OutageSummaries) != c.summaries || n.AllCan(Drills) != c.drills {
-			t.Errorf("%+v: got %v and %v", c.shared, n.AllCan(OutageSummaries), n.AllCan(Drills))
-		}
-	}
-}
-
-func TestReleaseOfAVariable(t *testing.T) {
-	scrape, named := Device{Kind: "prometheus"}, Device{Kind: "prometheus", Profiles: []string{"node-exporter"}}
-	for _, c := range []struct {
-		kind, name string
-		of         Device
-		want       Release
-	}{
-		{"node", "memory_needed", Device{}, v050},
-		{"node", "uptime", Device{}, v020},
-		{"prometheus", "state", scrape, v020},
-		{"prometheus.storage", "used_percent", scrape, v050},
-		{"prometheus.storage", "used_percent", named, v030},
-		{"prometheus.storage", "used_percent", Device{Kind: "prometheus", Profiles: []string{"own"}}, 0},
-		{"prometheus.storage", "used_percent", Device{}, 0},
-		{"push", "used_percent", Device{Kind: "push"}, 0},
-	} {
-		if got := OfVariable(c.kind, c.name, c.of); got != c.want {
-			t.Errorf("%+v: got %s", c, got)
+func TestWhatAllMembersRun(t *testing.T) {
+	for shared, want := range map[*Version]bool{nil: true, {}: false, {Release: v050}: false, {Release: v060}: true, {Release: Current}: true} {
+		n := NewNode(nil)
+		n.SetShared(shared)
+		if n.AllRun(Format6) != want {
+			t.Errorf("%+v: got %t", shared, !want)
 		}
 	}
 }

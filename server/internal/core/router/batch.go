@@ -194,7 +194,7 @@ func (b *batch) change(ctx context.Context, request *Request, e *Edit) error {
 		return err
 	}
 
-	settings, expected := e.Settings, e.Expected
+	settings, expected := b.withoutResetsOfKept(&c, e.Settings), e.Expected
 	if len(settings) > 0 {
 		p, err := b.router.proposeSet(ctx, b.who, &c, settings)
 		if err != nil {

@@ -109,6 +109,7 @@ func (r *Router) checkProposal(ctx context.Context, kind *controller.Kind, p *co
 		}
 		p.Rights = r.policies.Decider()
 	}
+	kind.Supply(p)
 	return kind.Controller.Check(ctx, p)
 }
 

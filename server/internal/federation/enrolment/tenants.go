@@ -4,7 +4,6 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
-	"banyan/server/internal/core/releases"
 	"banyan/server/internal/federation/offsite"
 	"banyan/store"
 )
@@ -27,8 +26,6 @@ func (l *Enrolment) probeSettings(args controller.Arguments, joinerDials bool) (
 		return nil, nil
 	case !joinerDials:
 		return nil, errProbeDials
-	case !l.Config.Releases.AllCan(releases.TenantProbes): // an older leader would not confine it
-		return nil, &model.Error{Kind: model.KindConflict, Detail: "probes of tenants are newer than the cluster version", Remedy: "upgrade all members first"}
 	}
 	return []store.Setting{{Name: offsite.SettingKeepBackups, Value: model.Int64(0)}}, nil
 }

@@ -216,6 +216,9 @@ func (f *Fleet) describe(a *assignment, s *site, path model.Path, c *tree.Contex
 	for i, v := range c.Settings {
 		if name := c.Schema.Settings[i].Name; implied == nil || !implied(c, name) {
 			out.Values[name] = router.Relocate(v, s.root.Below)
+			if f.cfg.Router.Keeps(c, name) {
+				out.Kept = append(out.Kept, name)
+			}
 		}
 	}
 	for _, d := range out.Kind.Settings {

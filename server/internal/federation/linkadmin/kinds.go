@@ -8,7 +8,6 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/tags"
 	"banyan/server/internal/federation/enrolment"
 	"banyan/server/internal/federation/links"
@@ -136,8 +135,7 @@ var ExportSchema = model.Schema{
 		Name: tunnel.SettingUntil, Type: model.TypeTime, Right: model.RightAdminister, Description: "When allow_tunnel ends. By default it does not.",
 	}, {
 		Name: links.SettingChanges, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
-		Description: "Whether the other node can see who has changed the exported settings, with their old values. An export from release " +
-			releases.ExportedChanges.LastWithout() + " or earlier has this off until you set it.",
+		Description: "Whether the other node can see who has changed the exported settings, with their old values.",
 	}}),
 	Functions: []model.Function{links.PreviewFunction},
 }

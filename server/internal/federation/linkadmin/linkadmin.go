@@ -124,5 +124,5 @@ func (f *Federation) Module() controller.Module {
 
 // AddKinds adds the kinds of links.
 func (f *Federation) AddKinds(kinds controller.Kinds) error {
-	return controller.DeclareKinds(kinds, f.Module().Kinds, f.Links.Config.Releases)
+	return kinds.Declare(f.Module().Kinds)
 }

@@ -8,15 +8,13 @@ import (
 	"banyan/doctor"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/core/releases"
 	"banyan/tree"
 )
 
 // SettingChanges is the export setting that shares the change log of the exported contexts.
 const SettingChanges = "allow_changes"
 
-// consent is a permission that exports have granted only since releases.ExportConsent. An older
-// export withholds it until its owner agrees.
+// consent is a permission that an export grants unless its owner withholds it.
 type consent struct {
 	to          access.Withheld
 	kind        string      // of the contexts that it concerns
@@ -39,7 +37,7 @@ func ConsentSettings() (settings []model.Setting) {
 	for _, c := range consents {
 		settings = append(settings, model.Setting{
 			Name: c.to.Setting(), Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
-			Description: c.description + " An export from release " + releases.ExportConsent.LastWithout() + " or earlier has this off until you set it.",
+			Description: c.description,
 		})
 	}
 	return settings

@@ -261,15 +261,6 @@ func (l *Links) Provider(name string) (tree.Context, model.NodeID, bool) {
 	return c, peer, err == nil
 }
 
-// Upgraded returns the recent upgrade of the node that owns a context, or zero.
-func (l *Links) Upgraded(c *tree.Context) peering.Upgraded {
-	hops, _ := l.Freshness(c.Path, c.Route)
-	if len(hops) == 0 {
-		return peering.Upgraded{}
-	}
-	return hops[len(hops)-1].Upgraded
-}
-
 // Freshness returns the freshness of a mounted path, hop by hop.
 func (l *Links) Freshness(path model.Path, route tree.Route) ([]peering.HopFreshness, model.Time) {
 	return l.Hub.FreshnessOf(path, route)

@@ -14,7 +14,6 @@ import (
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/runas"
 	"banyan/tree"
@@ -93,9 +92,6 @@ func (l *Links) Connect(hub peering.HubConfig, hooks Hooks) {
 	hub.Logger = cfg.Log
 	hub.Now = cfg.Now
 	hub.Software = cfg.Version
-	if from, at := cfg.Releases.History().UpgradeAfter(cfg.Started.Add(-releases.NewFor)); from != 0 {
-		hub.Upgraded = peering.Upgraded{From: uint32(from), At: model.TimeOf(at)}
-	}
 	hub.Beat = cfg.Options.Beat
 	hub.Reconnect = cfg.Options.Reconnect
 	hub.Dial = l.dialer()

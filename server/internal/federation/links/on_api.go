@@ -10,12 +10,11 @@ import (
 	"banyan/server/internal/core/controller"
 )
 
-// SettingAcceptOnAPI of /links lets other nodes link at the HTTPS address of the API. It is turned
-// on for a new node. Its default is off, so that an upgrade does not expose a new entry point.
+// SettingAcceptOnAPI of /links lets other nodes link at the HTTPS address of the API.
 const SettingAcceptOnAPI = "accept_on_api"
 
 var acceptOnAPISetting = model.Setting{
-	Name: SettingAcceptOnAPI, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Local: true,
+	Name: SettingAcceptOnAPI, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister, Local: true,
 	Description: "Also accept links at the HTTPS address of the API and the console, directly or as a WebSocket. Turning it off ends no connection that is open.",
 }
 

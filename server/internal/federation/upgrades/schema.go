@@ -61,6 +61,14 @@ var SystemVariables = []model.Variable{{
 	Name: variableProblem, Type: model.TypeString, Description: "Why a roll-out has stopped, or the downloaded version is not used; empty otherwise.",
 }}
 
+const settingRelay = "relay_upgrades"
+
+// SystemSettings are added to /system.
+var SystemSettings = []model.Setting{{
+	Name: settingRelay, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister, Local: true,
+	Description: "Whether the node stores and passes on upgrades for the sites below it, even if it has no key for upgrades itself.",
+}}
+
 // SystemFunctions are added to /system.
 var SystemFunctions = []model.Function{
 	{

@@ -11,7 +11,6 @@ import (
 	"banyan/model"
 	"banyan/pki"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/core/releases"
 	"banyan/tree"
 )
 
@@ -32,10 +31,9 @@ func (s *Service) receive(_ context.Context, by access.Principal, args controlle
 	return []model.Argument{intArgument("received", has)}, err
 }
 
-// isRelay reports whether the node stores files for the sites below it without having opted in. The
-// exports of an earlier release did not grant that.
+// isRelay reports whether the node stores files for the sites below it without having opted in.
 func (s *Service) isRelay() bool {
-	return !s.Releases.Keeps(releases.UpgradeRelay) && slices.Contains(s.linkedRoles(), pki.RoleConsumer.String())
+	return s.SystemSetting(settingRelay).Bool() && slices.Contains(s.linkedRoles(), pki.RoleConsumer.String())
 }
 
 // forward sends a stored file to a node below. It acts with the caller's rights, so it reaches only

@@ -64,7 +64,9 @@ func (s *Service) Module() controller.Module {
 	return controller.Module{
 		Name: "statuspages", Observe: s.observe,
 		Kinds: []controller.Declaration{
-			{Schema: pageSchema, Kind: controller.Kind{Controller: s, Folder: folder, Implied: implied}},
+			{Schema: pageSchema, Kind: controller.Kind{
+				Controller: s, Folder: folder, Implied: implied, Supplies: map[string]controller.Supplier{settingTimezone: controller.NodeZone("")},
+			}},
 			{Schema: noticeSchema, Kind: controller.Kind{Controller: notices{now: s.cfg.Now}, Folder: folder}},
 		},
 		Tasks: []controller.Task{

@@ -11,6 +11,7 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/migration"
 	"banyan/server/internal/core/router"
 	"banyan/tree"
 
@@ -129,7 +130,7 @@ func DeclaredSetting(d *model.Setting) *apiv1.ExportSetting {
 // kindOf returns the key of a context's kind, and sends the kind if it is new.
 func (e *exporter) kindOf(c *tree.Context) uint32 {
 	known := e.api.Router.Kinds[c.Schema.Kind]
-	if key, there := e.own[c.Schema.Kind]; there && controller.Own(c) && !known.IsEarlier(c.Schema) {
+	if key, there := e.own[c.Schema.Kind]; there && controller.Own(c) && len(migration.Held(c.Schema)) == 0 {
 		return key
 	}
 	key, there := e.keys[c.Schema.Hash]
@@ -169,6 +170,9 @@ func (e *exporter) addContext(c *tree.Context) error {
 		}
 		if i >= len(c.Settings) || c.Settings[i].IsNone() || implied(d.Name) {
 			continue
+		}
+		if e.api.Router.Keeps(c, d.Name) {
+			out.Kept = append(out.Kept, d.Name)
 		}
 		if out.Settings == nil {
 			out.Settings = map[string]*structpb.Value{}

@@ -12,7 +12,6 @@ import (
 	"banyan/devices"
 	"banyan/devices/mqtt"
 	"banyan/model"
-	"banyan/server/internal/core/releases"
 	"banyan/server/internal/serving/broker/engine"
 	"banyan/server/internal/serving/broker/sessions"
 )
@@ -147,11 +146,6 @@ func (d *device) start(ctx context.Context, publish devices.Publisher) (_ *broke
 	}
 	o := d.options
 	b := &broker{Node: d.driver.Node(), options: &o, path: devices.PathOf(ctx)}
-	if o.plainData == "" && b.Releases.Keeps(releases.MQTTAvailability) {
-		if o.mapping, err = o.mapping.WithPlainData("#"); err != nil {
-			return nil, nil, err
-		}
-	}
 	if b.disk, err = b.Storage.claim(b.path); err != nil {
 		return nil, nil, err
 	}

@@ -83,7 +83,7 @@ var schema = &model.Schema{
 		setting("expire", model.Duration(0), "How long a discovered value stays good without a new message; 0 is no limit."),
 		setting(mqtt.SettingSleeping, model.String(""), "Devices that are offline between their reports, separated by commas, like garden/#=1h. Each is down only after two such periods."),
 		setting(mqtt.SettingPlainData, model.String(""),
-			"Topic filters, separated by commas, whose messages never mean that a device is offline. FILTER:online says so of that field only. Empty is none, but # on a node that was upgraded from a release without this detection."),
+			"Topic filters, separated by commas, whose messages never mean that a device is offline. FILTER:online says so of that field only."),
 		setting(mqtt.SettingIgnore, model.String(""), "Topic filters, separated by commas, whose messages are passed on to subscribers but not discovered."),
 		setting(command.SettingStrict, model.Bool(false), "Refuse a value outside the limits that a device declares, instead of sending it with a warning."),
 		{Name: mqtt.SettingOperateOutputs, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
@@ -138,7 +138,7 @@ type options struct {
 	tls                               *tls.Config
 	mapping                           *mqtt.Mapping
 	expire                            time.Duration
-	hostID, anonymous, plainData      string
+	hostID, anonymous                 string
 	maxClients, maxDevices, maxPacket int
 	maxQueued, maxQueuedBytes         int
 	sessionExpiry                     time.Duration
@@ -186,8 +186,7 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if o.mapping, err = o.mapping.WithIgnored(s[mqtt.SettingIgnore].Text()); err != nil {
 		return nil, err
 	}
-	o.plainData = s[mqtt.SettingPlainData].Text()
-	if o.mapping, err = o.mapping.WithPlainData(o.plainData); err != nil {
+	if o.mapping, err = o.mapping.WithPlainData(s[mqtt.SettingPlainData].Text()); err != nil {
 		return nil, err
 	}
 	return newDevice(d, o), nil

@@ -11,7 +11,6 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/core/releases"
 	"banyan/server/internal/events/eventlog"
 	"banyan/server/internal/serving/broker/engine"
 	"banyan/server/internal/serving/broker/journal"
@@ -137,7 +136,7 @@ func (d *disk) Load(ctx context.Context) (stored engine.Stored, err error) {
 // Write implements engine.Disk.
 func (d *disk) Write(ctx context.Context, changes []byte, whole bool) error {
 	s := d.storage
-	return d.Append(ctx, changes, whole, journal.Stamp{Context: d.id, Epoch: s.env.Store.Epoch().Ordinal, Mixed: !s.env.Releases.AllCan(releases.BrokerSessions)})
+	return d.Append(ctx, changes, whole, journal.Stamp{Context: d.id, Epoch: s.env.Store.Epoch().Ordinal})
 }
 
 // CheckSpace implements engine.Disk.

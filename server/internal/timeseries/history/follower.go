@@ -47,7 +47,7 @@ func NewFollower(env controller.Env) *Follower {
 func (f *Follower) Archive() *archive.Archive { return f.archive }
 
 func followerSettings(configured map[model.ContextID]tree.Context) *archive.Settings {
-	settings, _ := settingsOf(configured, nil) // earlier releases matter only to a member that takes readings
+	settings, _ := settingsOf(configured)
 	settings.Reaches = func(model.Path) bool { return false }
 	return settings
 }

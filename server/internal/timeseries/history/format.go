@@ -12,8 +12,8 @@ import (
 func oldFormat(env *controller.Env, isMember bool) func(context.Context) bool {
 	return func(ctx context.Context) bool {
 		if isMember {
-			return env.Store != nil && !releases.ClusterCan(ctx, env.Store, releases.HistorySegments)
+			return env.Store != nil && !releases.ClusterRuns(ctx, env.Store, releases.Format6)
 		}
-		return !env.Releases.AllCan(releases.HistorySegments)
+		return !env.Releases.AllRun(releases.Format6)
 	}
 }

@@ -105,12 +105,12 @@ func New(cfg Config) *History {
 	h.pages.Spare = memlimit.Spare
 	h.handovers.set(map[model.ContextID]lineage{})
 	h.forecast.Store(&plan.Forecast{})
-	settings, rules := settingsOf(nil, cfg.Releases)
+	settings, rules := settingsOf(nil)
 	h.copies.Store(&rules)
 	h.archive = archive.New(archive.Config{
 		File: filepath.Join(cfg.Dir, "history.db"), Tree: cfg.Tree, Now: cfg.Now, Log: cfg.Log.Named("history"), Writable: h.writable,
 		Role: roleOf(&cfg.Env), Cutoff: cfg.Cutoff, LastJump: cfg.LastClockJump, SetBackFrom: cfg.ClockSetBackFrom,
-		NoCursorLog: func() bool { return !cfg.Releases.AllCan(releases.CursorLog) },
+		NoCursorLog: func() bool { return !cfg.Releases.AllRun(releases.Format6) },
 		OldFormat:   oldFormat(&cfg.Env, cfg.Cluster != nil),
 	}, settings)
 	h.listing = make(chan struct{}, 1)
@@ -136,7 +136,7 @@ func (h *History) Module() controller.Module {
 	return controller.Module{
 		Name: "history",
 		Kinds: []controller.Declaration{
-			{Schema: policySchemaFor(h.cfg.Releases), Kind: controller.Kind{Controller: policyController{}, Folder: folder}},
+			{Schema: policySchema, Kind: controller.Kind{Controller: policyController{}, Folder: folder}},
 			{Schema: unitSchema, Kind: controller.Kind{Controller: unitController{}, Folder: folder}},
 			{Schema: storageSchema, Kind: controller.Kind{Controller: storageController{}}},
 			{Schema: copySchema, Kind: controller.Kind{Controller: copyController{history: h}, Folder: folder}},
@@ -189,7 +189,7 @@ func (h *History) observe(changed []tree.Context, removed []tree.Tombstone) {
 		}
 	}
 	if reconfigure {
-		settings, rules := settingsOf(h.configured, h.cfg.Releases)
+		settings, rules := settingsOf(h.configured)
 		h.archive.Configure(settings)
 		h.copies.Store(&rules)
 		h.orphans.stale.Store(true)

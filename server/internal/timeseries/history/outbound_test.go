@@ -17,14 +17,14 @@ import (
 
 // On trial, and in a cluster with an older member, the node shares the version before.
 func TestCursorsStayWhereTheSharedVersionReadsThem(t *testing.T) {
-	before, err := releases.Parse(releases.CursorLog.LastWithout())
+	before, err := releases.Parse("0.5.0")
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	for shared, want := range map[releases.Release]int{before: 1, releases.Current: 0} {
 		env := controller.Env{Dir: t.TempDir(), Now: time.Now, Log: hclog.NewNullLogger(), Tree: tree.New(tree.Config{Now: time.Now})}
-		env.Releases = releases.NewNode(nil, releases.Table())
+		env.Releases = releases.NewNode(nil)
 		env.Releases.SetShared(&releases.Version{Release: shared})
 		if err := New(Config{Env: env}).Archive().RaiseCursors(t.Context(), "sink", []archive.Cursor{{Time: 7}}); err != nil {
 			t.Fatal(err)

@@ -12,7 +12,6 @@ import (
 	"banyan/internal/memlimit"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/core/releases"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/server/internal/timeseries/history/archive/cadence"
 	"banyan/tree"
@@ -67,7 +66,6 @@ var storageSchema = model.Schema{
 type policy struct {
 	archive.Rule
 	selection
-	hasSameTime bool // the setting same_time has a value
 }
 
 // selection holds the settings "paths" and "variables", which select variables.
@@ -115,7 +113,6 @@ func policyOf(setting func(string) model.Value) (p policy, err error) {
 	sameTime := setting(settingSameTime).Text()
 	p.KeepsSameTime = sameTime == sameTimeKeep
 	p.ExpectsCorrections = setting("expect_corrections").Bool()
-	p.hasSameTime = sameTime != ""
 
 	switch p.selection, err = selectionOf(setting); {
 	case err != nil:
@@ -158,7 +155,7 @@ func (p *selection) matches(a model.Address) bool {
 }
 
 // settingsOf turns the contexts below /history into settings of the archive, and rules for copies.
-func settingsOf(configured map[model.ContextID]tree.Context, node *releases.Node) (*archive.Settings, copyRules) {
+func settingsOf(configured map[model.ContextID]tree.Context) (*archive.Settings, copyRules) {
 	limits := tree.Context{Schema: &storageSchema}
 	var all []policy
 	var copied copyRules
@@ -180,9 +177,6 @@ func settingsOf(configured map[model.ContextID]tree.Context, node *releases.Node
 		}
 	}
 	all = append(all, defaultPolicy)
-	for i := range all {
-		all[i].inherit(node)
-	}
 
 	var recorded []model.Pattern
 	for _, p := range all {

@@ -1,12 +1,8 @@
 package history
 
 import (
-	"slices"
-
 	"banyan/access"
 	"banyan/doctor"
-	"banyan/model"
-	"banyan/server/internal/core/releases"
 )
 
 // The setting that says whether another value for the time of a stored reading is a correction.
@@ -23,27 +19,6 @@ const burstHint = "add a history-policy with same_time=keep to store each readin
 
 // maxNamedBursts is how many variables doctor names.
 const maxNamedBursts = 10
-
-// policySchemaFor returns the schema of policies. On a node that comes from a release without
-// corrections, same_time stays undecided until a user sets it.
-func policySchemaFor(node *releases.Node) model.Schema {
-	schema := policySchema
-	if node.Keeps(releases.Corrections) {
-		schema.Settings = slices.Clone(schema.Settings)
-		s := &schema.Settings[schema.SettingIndex(settingSameTime)]
-		s.Default = releases.Corrections.Row().Old
-		s.Description += " If it is empty, both are kept, and sums warn of that."
-	}
-	return schema
-}
-
-// inherit makes a policy without a same_time setting keep all readings, on a node that has always done so.
-func (p *policy) inherit(node *releases.Node) {
-	if !p.hasSameTime && node.Keeps(releases.Corrections) {
-		p.KeepsSameTime = true
-		p.DoubtsSameTime = true
-	}
-}
 
 // burstSummary is for /system, and so for the alert history-overwritten. It names no variable, because
 // those who can read /system may not see it.

@@ -121,15 +121,12 @@ type Input struct {
 	Source model.Path
 	// Time is that of its last value, if AllInputs has listed it and the time is known.
 	Time model.Time
-
-	plain bool // it is a pushed metric that was selected by its name without the unit
 }
 
 func (v *variable) input(q model.Quality) Input {
 	in := Input{Labels: v.labels().Map(), Quality: q, Address: v.address(), Kind: v.kind}
 	if v.metric != nil {
 		in.Source = v.metric.source
-		in.plain = v.hasPlainName()
 	}
 	return in
 }

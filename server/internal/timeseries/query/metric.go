@@ -9,7 +9,6 @@ import (
 	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/core/releases"
 	"banyan/server/internal/timeseries/buckets"
 	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/history/archive"
@@ -28,34 +27,18 @@ const (
 	exported = "exported_"
 )
 
-// The settings of /system. Init sets the second one, which settings files leave out. A file resets the
-// settings that it omits, and that must not switch a new node to the old names.
-const (
-	SettingPrometheusNames = "prometheus_names"
-	SettingNamesDefault    = "prometheus_names_default"
-)
+// SettingPrometheusNames is a setting of /system.
+const SettingPrometheusNames = "prometheus_names"
 
-// SystemSettings declares those settings.
+// SystemSettings declares it.
 var SystemSettings = []model.Setting{{
-	Name: SettingPrometheusNames, Type: model.TypeBool, Right: model.RightConfigure,
-	Description: "Whether scraped and pushed series have their Prometheus names and labels in queries and remote write. While it is not set, prometheus_names_default applies.",
-}, {
-	Name: SettingNamesDefault, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
-	Description: "True unless release " + releases.PrometheusNames.LastWithout() + " or an earlier one created this node. Set prometheus_names instead.",
+	Name: SettingPrometheusNames, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
+	Description: "Whether scraped and pushed series have their Prometheus names and labels in queries and remote write.",
 }}
-
-// Implied is a controller.Kind.Implied for /system.
-func Implied(_ *tree.Context, setting string) bool { return setting == SettingNamesDefault }
 
 func (e *Engine) prometheusNames() bool {
 	system, exists := e.cfg.Tree.Lookup(controller.SystemPath)
-	if !exists {
-		return false
-	}
-	if chosen := system.SettingNamed(SettingPrometheusNames); !chosen.IsNone() {
-		return chosen.Bool()
-	}
-	return system.SettingNamed(SettingNamesDefault).Bool()
+	return exists && system.SettingNamed(SettingPrometheusNames).Bool()
 }
 
 // metric is the Prometheus identity of a scraped or pushed variable.
@@ -88,7 +71,7 @@ func metricOf(schema *model.Schema, variable string) (name string, released bool
 }
 
 // storedMetricOf returns the Prometheus name of a variable, or "". released is false for a variable that
-// was introduced with releases.PrometheusNames or later, and so is known only by that name.
+// is known only by that name.
 func storedMetricOf(schema *model.Schema, variable string) (name string, released bool) {
 	family := history.MetricName(schema)
 	if family == "" || schema.Kind == archive.KindReceived {

@@ -32,7 +32,7 @@ type naming struct {
 	dropsTarget   bool // a without or ignoring clause names job or instance
 
 	owned   map[string]bool // built-in labels that the query or its metrics use for something else
-	all     bool            // the query is written for Banyan's labels, and gets all, as before releases.PrometheusNames
+	all     bool            // the query is written for Banyan's labels, and gets all
 	clashes map[target]bool // the targets that have series with the same labels from several sources
 }
 

@@ -18,7 +18,7 @@ import (
 type mode int
 
 const (
-	asVariables mode = iota // like any other variable, as before releases.PrometheusNames
+	asVariables mode = iota // like any other variable
 	asMetrics               // with their Prometheus names and labels
 	asRenamed               // as asMetrics, but only those whose variables have another name
 )

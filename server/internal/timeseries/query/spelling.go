@@ -82,23 +82,6 @@ func (e *Engine) learnOwnNames(who access.Principal, s *selector) {
 	maps.Copy(s.ownNames, byName.ownNames)
 }
 
-// hasPlainName reports whether a metric was selected by its name without the unit, and is listed under another.
-func (v *variable) hasPlainName() bool {
-	if v.kind != archive.KindReceived {
-		return false
-	}
-	listed, _ := metricOf(v.metric.schema, v.Name)
-	return v.metric.name != listed && v.metric.name == buckets.QueryName(history.MetricName(v.metric.schema))
-}
-
-// FindByPlainPattern reports whether an input is selected only because a pattern matches its name without the unit.
-func (s Selectors) FindByPlainPattern(in *Input) bool {
-	namesIt := func(m *labels.Matcher) bool {
-		return m.Name == labelName && slices.Contains(listedNames(m), in.Labels[labelName])
-	}
-	return in.plain && !slices.ContainsFunc(s, func(matchers []*labels.Matcher) bool { return slices.ContainsFunc(matchers, namesIt) })
-}
-
 // excludes reports whether a negative matcher rules out a name. The series must then not match under its
 // other name either.
 func (s *selector) excludes(name string) bool {

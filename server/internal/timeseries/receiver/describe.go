@@ -91,7 +91,7 @@ var suffixes = map[string][]string{
 // first metadata of a family wins, so that senders that disagree cause no commits. It is enough to
 // store the metadata with one series of each metric.
 func (x *index) learnFamilies(ctx context.Context, receiver *tree.Context, sent []wire.Metric) error {
-	if len(sent) == 0 || !x.cfg.standardNames(receiver) {
+	if len(sent) == 0 || !optionsOf(receiver).Standard {
 		return nil
 	}
 	learned := map[string]*wire.Metric{}

@@ -197,7 +197,7 @@ func (r *Receivers) remoteWrite(w http.ResponseWriter, q *http.Request) {
 		unsupported = model.Errorf(model.KindUnsupported, "send Remote-Write 1.0: a %s as %s, compressed with snappy", message, mediaProtobuf)
 	}
 	decode := func(c *tree.Context, body []byte) (*wire.Batch, error) {
-		return r.known.DecodeRemoteWrite(body, r.cfg.optionsOf(c))
+		return r.known.DecodeRemoteWrite(body, optionsOf(c))
 	}
 	switch batch, err := r.acceptHTTP(q, unsupported, decode); {
 	case err != nil:
@@ -218,7 +218,7 @@ func (r *Receivers) otlp(w http.ResponseWriter, q *http.Request) {
 		unsupported = model.Errorf(model.KindUnsupported, "send %s or %s, plain or compressed with gzip", mediaProtobuf, mediaJSON)
 	}
 	batch, err := r.acceptHTTP(q, unsupported, func(c *tree.Context, body []byte) (*wire.Batch, error) {
-		return wire.DecodeOTLPAs(body, media == mediaJSON, r.cfg.optionsOf(c))
+		return wire.DecodeOTLPAs(body, media == mediaJSON, optionsOf(c))
 	})
 	answerOTLP(w, media, "rejectedDataPoints", batch, err)
 }
@@ -250,7 +250,7 @@ func (r *Receivers) otlpGRPC(ctx context.Context, q *connect.Request[emptypb.Emp
 	c, err := r.target(ctx, q.Header().Get("Banyan-Path"))
 	if err == nil {
 		batch, err = r.accept(ctx, &c, func() (*wire.Batch, error) {
-			return wire.DecodeOTLPAs(q.Msg.ProtoReflect().GetUnknown(), false, r.cfg.optionsOf(&c))
+			return wire.DecodeOTLPAs(q.Msg.ProtoReflect().GetUnknown(), false, optionsOf(&c))
 		})
 	}
 	if err != nil {

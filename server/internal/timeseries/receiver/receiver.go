@@ -11,7 +11,6 @@ import (
 	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/server/internal/timeseries/receiver/wire"
@@ -38,9 +37,9 @@ var schema = model.Schema{
 		{Name: "forget_after", Type: model.TypeDuration, Default: model.Duration(30 * 24 * time.Hour), Right: model.RightConfigure,
 			Description: "A series without samples for so long is removed, and its history can no longer be read."},
 		{Name: settingStandard, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
-			Description: "Whether OTLP metrics get unit suffixes, scope labels and target_info, and pushed metrics their help and types. " + offForOlder(releases.StandardNames)},
+			Description: "Whether OTLP metrics get unit suffixes, scope labels and target_info, and pushed metrics their help and types."},
 		{Name: settingExtended, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
-			Description: "Whether deltas, native and exponential histograms, and OTLP resources with too many attributes are stored. They count against max_series. " + offForOlder(releases.ExtendedIntake)},
+			Description: "Whether deltas, native and exponential histograms, and OTLP resources with too many attributes are stored. They count against max_series."},
 	},
 	Variables: []model.Variable{
 		{Name: "series", Type: model.TypeInt64, Description: "Series below this context."},
@@ -53,10 +52,6 @@ var schema = model.Schema{
 	},
 }
 
-func offForOlder(c releases.Change) string {
-	return "Off by default for a receiver that release " + c.LastWithout() + " or an earlier one created."
-}
-
 // Config holds the dependencies of the module.
 type Config struct {
 	controller.Env
@@ -66,20 +61,10 @@ type Config struct {
 	Healthy func() bool
 }
 
-// standardNames reports whether a receiver uses standard names. It is false until all members of a
-// cluster support them: after a failover, an older member would store each series a second time.
-func (cfg *Config) standardNames(receiver *tree.Context) bool {
-	return receiver.SettingNamed(settingStandard).Bool() && cfg.Releases.AllCan(releases.StandardNames)
-}
-
-// optionsOf returns how a receiver decodes requests. Data that older releases rejected must be
-// enabled by a setting, so that after an upgrade it cannot use up the capacity of existing series.
-func (cfg *Config) optionsOf(receiver *tree.Context) wire.Options {
-	options := wire.Options{Standard: cfg.standardNames(receiver)}
-	switch {
-	case !cfg.Releases.AllCan(releases.ExtendedIntake):
-		options.Restriction = "upgrade all members of the cluster, then turn on the receiver's " + settingExtended
-	case !receiver.SettingNamed(settingExtended).Bool():
+// optionsOf returns how a receiver decodes requests.
+func optionsOf(receiver *tree.Context) wire.Options {
+	options := wire.Options{Standard: receiver.SettingNamed(settingStandard).Bool()}
+	if !receiver.SettingNamed(settingExtended).Bool() {
 		options.Restriction = "check that max_series allows for them, then run: banyan set " + receiver.Path.String() + ":" + settingExtended + " true"
 	}
 	return options

@@ -30,7 +30,7 @@ func (r *Receivers) Open(who access.Principal, path model.Path) (tree.Context, e
 // Record stores a sample of each series, which is given by its labels with __name__. It is for
 // recording rules: like polled values, the samples can be queried at once and reach the disk later.
 func (r *Receivers) Record(ctx context.Context, c *tree.Context, at time.Time, series []map[string]string, values []float64, qualities []model.Quality) error {
-	batch := wire.NewBatch(r.cfg.optionsOf(c))
+	batch := wire.NewBatch(optionsOf(c))
 	for i, labelSet := range series {
 		var labels []wire.Label
 		for name, value := range labelSet {

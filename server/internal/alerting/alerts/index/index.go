@@ -54,8 +54,6 @@ type Config struct {
 	// Windows returns this node's maintenance windows that are in effect. Results compare equal
 	// until the windows change.
 	Windows func() Windows
-	// KnowsDrills reports whether every member of the cluster supports drills.
-	KnowsDrills func() bool
 }
 
 // Windows is a set of maintenance windows.
@@ -198,7 +196,7 @@ func (x *Index) load(c *tree.Context) *alertEntry {
 		return nil
 	}
 	validID := len(s.ID) <= 2*lifecycle.IDLength && model.CheckName(s.ID) == nil
-	sharedDrill := s.SharedDrill && lifecycle.IsDrill(s.ID) && x.KnowsDrills()
+	sharedDrill := s.SharedDrill && lifecycle.IsDrill(s.ID)
 	localElsewhere := s.Local && !controller.Own(c) && !sharedDrill
 	if !validID || localElsewhere {
 		return nil

@@ -105,7 +105,6 @@ func (v *Observer) findInputs(ctx context.Context, o *Outcome, selectors query.S
 			o.dropped.Add(in.Labels)
 		}
 	}
-	v.findAdded(o, inputs, selectors)
 	for i := range o.notGood {
 		o.notGood[i].feeds = f.feeds(o.notGood[i].labels)
 	}

@@ -53,11 +53,7 @@ type Observer struct {
 	Query   *query.Engine
 	Records Records
 	Who     access.Principal
-	// Added returns a function that says when an upgrade has added a variable, or returns zero.
-	Added func() func(model.Address) time.Time
-	// PatternsSince is when an upgrade let patterns find a pushed series by its plain name, or zero.
-	PatternsSince time.Time
-	Time          time.Time // of the latest observation; At is earlier by the rule's offset
+	Time    time.Time // of the latest observation; At is earlier by the rule's offset
 
 	listed struct { // when the sources of alerts were last listed
 		at       time.Time
@@ -75,8 +71,6 @@ type Outcome struct {
 	Inputs, Good Set                // the variables that the query selects
 	Values       map[string]float64 // of those series by their keys, if the query only compares them with a number
 	Measured     Set                // the series that have data, whether or not the query's filter passes them
-	added        Set                // the good inputs that an upgrade has added
-	addedAt      time.Time          // the latest of those upgrades
 	dropped      Set                // the inputs that their sources have dropped
 	Ended        Names              // of an alerting rule: the inputs that are not good
 }

@@ -55,7 +55,7 @@ func (n *note) heardAt(severity model.Severity, e *Entry) bool {
 
 // gathers reports whether the route holds messages back for summaries.
 func (t *Tracker) gathers() bool {
-	return t.policy.Gather > 0 && t.MayGather != nil && t.MayGather()
+	return t.policy.Gather > 0 && !t.withdrawn
 }
 
 // gather takes an event that was just recorded, and returns the channels to send it to now. The

@@ -119,9 +119,7 @@ func TestSummaryWaitsOnlySoLong(t *testing.T) {
 
 func TestNothingIsGatheredWithoutTheSetting(t *testing.T) {
 	t.Parallel()
-	off, upgrading := newStory(t, "channel=mail", "gather=0s"), newStory(t, "channel=mail")
-	upgrading.MayGather = func() bool { return false }
-	for _, s := range []*story{off, upgrading} {
+	for _, s := range []*story{newStory(t, "channel=mail", "gather=0s")} {
 		s.outage()
 		s.expect(time.Hour, "1 mail resolved link")
 		for name := range s.GatheredChanges() {

@@ -63,7 +63,6 @@ func trackerOf(p *Policy) *Tracker {
 	t := NewTracker(p)
 	t.ReachesPeople = func(channel string) bool { return channel == "mail" || channel == "boss" }
 	t.IsPager = func(channel string) bool { return channel == "pager" }
-	t.MayGather = func() bool { return true }
 	return t
 }
 

@@ -45,7 +45,6 @@ type storedEntry struct {
 	UnknownShown bool           `json:"unknown_shown,omitempty"`
 	Again        bool           `json:"again,omitempty"`
 
-	// Added with releases.OutageSummaries.
 	DoneFor  Reason     `json:"done_for,omitempty"`
 	HeldFor  Reason     `json:"held_for,omitempty"`
 	AgainFor Reason     `json:"again_for,omitempty"`
@@ -54,7 +53,6 @@ type storedEntry struct {
 	Site     model.Path `json:"site,omitzero"`
 	Began    time.Time  `json:"began,omitzero"`
 
-	// Added with releases.RoutesReachSomebody, and used only once all members have that.
 	Unmarked bool       `json:"unmarked,omitempty"`
 	Deferred []Deferral `json:"deferred,omitempty"`
 }

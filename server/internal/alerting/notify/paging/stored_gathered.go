@@ -10,8 +10,7 @@ import (
 	"banyan/server/internal/alerting/notify/message"
 )
 
-// storedGathered is the stored form of what is gathered. One field is set. Older releases drop
-// these records, so none is made while one of them may lead: see Tracker.MayGather.
+// storedGathered is the stored form of what is gathered. One field is set.
 type storedGathered struct {
 	Outage *outage `json:"outage,omitempty"`
 	Note   *note   `json:"note,omitempty"`

@@ -28,9 +28,8 @@ type Tracker struct {
 	Escalated func(alert, target string)
 	// Resolve may be nil if all targets are channels.
 	Resolve Resolver
-	// MayGather reports whether every possible next leader can read the gathered records. If it is
-	// nil, nothing is gathered.
-	MayGather func() bool
+	// withdrawn means that the route has ended, so that nothing is held back any more.
+	withdrawn bool
 	// Restarting reports whether a planned restart explains that an input has been lost for so
 	// long. It may be nil.
 	Restarting func(a *message.Alert, lost time.Duration) bool
@@ -223,7 +222,7 @@ func (t *Tracker) finish(e *Entry, why Reason) {
 
 // Withdraw ends all that the route has sent, and returns the last messages at once.
 func (t *Tracker) Withdraw(reason string, now time.Time) []Message {
-	t.MayGather = nil
+	t.withdrawn = true
 	for _, e := range t.entries {
 		if !e.Closed {
 			t.closeUnobserved(e, reason)

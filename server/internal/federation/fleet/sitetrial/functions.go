@@ -8,7 +8,6 @@ import (
 	"banyan/internal/invalid"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/runas"
 	"banyan/server/internal/federation/fleet/trial"
@@ -107,11 +106,8 @@ func (t *Trials) begin(ctx context.Context, by access.Principal, given controlle
 	if err != nil {
 		return nil, err
 	}
-	switch {
-	case !t.cfg.SystemSetting("accept_fleet").Bool():
+	if !t.cfg.SystemSetting("accept_fleet").Bool() {
 		return nil, &model.Error{Kind: model.KindConflict, Detail: "the site accepts no assignments", Remedy: "set /system:accept_fleet there"}
-	case !t.cfg.Releases.AllCan(releases.StagedAssignments):
-		return nil, model.Errorf(model.KindUnavailable, "the site's upgrade is not finished")
 	}
 
 	t.mu.Lock()

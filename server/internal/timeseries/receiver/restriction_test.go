@@ -1,13 +1,10 @@
 package receiver
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
 	"banyan/model"
-	"banyan/server/internal/core/controller"
-	"banyan/server/internal/core/releases"
 	"banyan/server/internal/timeseries/receiver/wire"
 	"banyan/tree"
 
@@ -15,46 +12,15 @@ import (
 	"github.com/prometheus/prometheus/prompb"
 )
 
-func TestStandardNamesAreOffForReleasedReceivers(t *testing.T) {
-	kinds := controller.Kinds{}
-	if err := kinds.Declare(New(Config{}).Module().Kinds); err != nil {
-		t.Fatal(err)
-	}
-	kind, released := kinds[kindReceiver], schema
-	released.Settings = slices.Clone(schema.Settings[:3])
-	upgraded := &Config{}
-
-	stored := &released
-	for start := range 3 {
-		if upgraded.standardNames(&tree.Context{Schema: stored}) {
-			t.Errorf("on after %d starts", start)
-		}
-		stored = kind.SchemaFor(stored)
-	}
-	if !upgraded.standardNames(&tree.Context{Schema: kind.SchemaFor(kind.Schema)}) {
-		t.Error("off for a new receiver")
+func TestReceiverWithoutExtendedIntakeRejects(t *testing.T) {
+	receiver := &tree.Context{Path: model.MustPath("/metrics/old"), Schema: &schema, Settings: make([]model.Value, len(schema.Settings))}
+	if got := optionsOf(receiver).Restriction; got != "" {
+		t.Errorf("by default: %s", got)
 	}
 
-	mixed := &Config{Env: controller.Env{Releases: releases.NewNode(nil, nil)}}
-	mixed.Releases.SetShared(&releases.Version{Kinds: map[string][]string{"route": {"gather"}}})
-	if mixed.standardNames(&tree.Context{Schema: kind.Schema}) {
-		t.Error("on while a member of the cluster does not know the setting")
-	}
-}
-
-func TestReleasedReceiversRejectWhatTheyDid(t *testing.T) {
-	kinds := controller.Kinds{}
-	if err := kinds.Declare(New(Config{}).Module().Kinds); err != nil {
-		t.Fatal(err)
-	}
-	kind, released := kinds[kindReceiver], schema
-	released.Settings = schema.Settings[:3]
-	cfg := &Config{}
-	if got := cfg.optionsOf(&tree.Context{Schema: kind.Schema}).Restriction; got != "" {
-		t.Errorf("a new receiver: %s", got)
-	}
-
-	options := cfg.optionsOf(&tree.Context{Path: model.MustPath("/metrics/old"), Schema: kind.SchemaFor(&released)})
+	receiver.Settings[schema.SettingIndex(settingExtended)] = model.Bool(false)
+	receiver.Settings[schema.SettingIndex(settingStandard)] = model.Bool(false)
+	options := optionsOf(receiver)
 	check := func(batch *wire.Batch, err error) {
 		t.Helper()
 		if err != nil || len(batch.Series) != 1 || batch.Series[0].Key != "plain" {
