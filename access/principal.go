@@ -92,8 +92,6 @@ type Principal struct {
 	// Author is the peer's opaque name for the caller. A stored principal has only this, and gets the
 	// current restriction from Config.Authors.
 	Author string
-	// Confined means that the peer relies on the restriction for this request.
-	Confined bool
 }
 
 // AuthorKey identifies a stored principal that came over a link.

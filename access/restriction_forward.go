@@ -2,6 +2,7 @@ package access
 
 import (
 	"slices"
+	"strings"
 
 	"banyan/model"
 )
@@ -49,6 +50,12 @@ func (d *Decider) Covers(who Principal, pattern model.Pattern, need model.Right)
 		return f.selection.right < need || !f.selection.showsAll(pattern)
 	}
 	return slices.ContainsFunc(d.alternativesOf(&who), func(filters []Filter) bool { return !slices.ContainsFunc(filters, fallsShort) })
+}
+
+// CoversBelow is Covers for a path and everything below it.
+func (d *Decider) CoversBelow(who Principal, path model.Path, need model.Right) bool {
+	pattern, err := model.ParsePattern(strings.TrimSuffix(path.String(), "/") + "/**")
+	return err == nil && d.Covers(who, pattern, need)
 }
 
 // showsAll reports whether the selection hides no kind and no entry where a pattern matches.

@@ -31,7 +31,7 @@ func Content(label string, schema model.SchemaHash, settings []Setting, route tr
 		b = append(b, hop.Node[:]...)
 		text(hop.Name)
 	}
-	if extra != "" { // without extra, the hash equals that of protocol version 1
+	if extra != "" { // both ends of a link compute this hash, so it must not change
 		text(extra)
 	}
 	_, _ = h.Write(b)

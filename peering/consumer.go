@@ -33,7 +33,6 @@ type Consumer struct {
 	wantBulk          bool
 	stalled           bool
 	peerName          string
-	version           uint32 // negotiated protocol version; 0 before the welcome
 	wanted            []follow.InterestRule
 	wantedChanged     bool           // wanted must be sent to the provider
 	permit            *linkv1.Permit // waiting to be sent, or nil
@@ -86,8 +85,7 @@ func NewConsumer(m *Mirror, link string, session []byte, beat time.Duration) *Co
 	return c
 }
 
-// want requests new update rates if they have changed. A version 1 provider ignores them and sends
-// every sample.
+// want requests new update rates if they have changed.
 func (c *Consumer) want(rules []follow.InterestRule) {
 	if slices.EqualFunc(rules, c.wanted, sameRule) {
 		return
@@ -101,7 +99,7 @@ func (c *Consumer) want(rules []follow.InterestRule) {
 }
 
 // Paced reports whether the provider sends samples at a reduced rate, at this consumer's request.
-func (c *Consumer) Paced() bool { return len(c.wanted) > 0 && c.version >= 2 }
+func (c *Consumer) Paced() bool { return len(c.wanted) > 0 }
 
 // Export selects which of the provider's exports to subscribe to. Call it before the first Next.
 func (c *Consumer) Export(name string) { c.hello.GetHello().Export = name }
@@ -126,17 +124,11 @@ func (c *Consumer) Next() (*linkv1.ConsumerFrame, bool) {
 		return c.beatFrame(&linkv1.Beat{}), true
 	case c.wantedChanged && c.welcomed:
 		c.wantedChanged = false
-		if c.version < 2 {
-			return c.Next()
-		}
 		c.notePacing()
 		return &linkv1.ConsumerFrame{Body: &linkv1.ConsumerFrame_Interest{Interest: interestFrame(c.wanted)}}, true
 	case c.permit != nil && c.welcomed:
 		permit := c.permit
 		c.permit = nil
-		if c.version < 2 {
-			return c.Next()
-		}
 		return &linkv1.ConsumerFrame{Body: &linkv1.ConsumerFrame_Permit{Permit: permit}}, true
 	case c.ack:
 		c.ack, c.acked = false, c.bytes
@@ -283,7 +275,6 @@ func (c *Consumer) begin(w *linkv1.Welcome) error {
 	m.remoteHops.setUpgraded(Upgraded{From: w.GetUpgradedFrom(), At: model.Time(w.GetUpgradedAt())})
 	c.welcomed = true
 	c.peerName = m.cfg.Peer.Name
-	c.version = min(protocolVersion, w.GetVersion())
 	c.heartbeats.negotiateInterval(w.GetBeatMilliseconds())
 	m.learned = nil
 	m.revoked.Store(notRevoked)
@@ -353,9 +344,7 @@ func (c *Consumer) nextKnown() *linkv1.ConsumerFrame {
 		wire := &linkv1.KnownContext{
 			Origin: b.origin(k.id.Node, k.id.Epoch), Number: k.id.Number,
 			VersionEpoch: b.origin(k.id.Node, version.Epoch), Version: version.Number, Path: k.context.path.String(), Content: k.context.content,
-		}
-		if c.version >= 2 {
-			wire.Change = k.context.change
+			Change: k.context.change,
 		}
 		known.Contexts = append(known.Contexts, wire)
 	}

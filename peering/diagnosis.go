@@ -203,7 +203,6 @@ func (l *link) inspect(ctx context.Context) (*Told, error) {
 	l.mu.Lock()
 	sc := l.shared
 	report := l.consumerReport
-	version := l.status.Version
 	l.mu.Unlock()
 	if l.cfg.Role == pki.RoleProvider {
 		if report == nil {
@@ -211,8 +210,8 @@ func (l *link) inspect(ctx context.Context) (*Told, error) {
 		}
 		return report, nil
 	}
-	if sc == nil || version < 2 {
-		return nil, errors.New("its version does not support this")
+	if sc == nil {
+		return nil, errors.New("it is not connected")
 	}
 	ctx, cancel := context.WithTimeout(ctx, inspectTimeout)
 	defer cancel()
@@ -245,7 +244,7 @@ func (l *link) ownReport() *linkv1.InspectResponse {
 	status, problem := l.status, l.problem
 	l.mu.Unlock()
 	m := &linkv1.InspectResponse{
-		Version: l.hub.version, Software: l.hub.cfg.Software, Name: l.hub.cfg.Self.Name, Clock: int64(l.hub.clock()), State: string(status.State),
+		Version: protocolVersion, Software: l.hub.cfg.Software, Name: l.hub.cfg.Self.Name, Clock: int64(l.hub.clock()), State: string(status.State),
 		Since: int64(status.Since), LastProblemAt: int64(status.Failed), LastProblem: publicProblem(problem), Learned: l.ownUptake(),
 	}
 	if conn := l.activeConn(); conn != nil && !l.cfg.Dials {
@@ -273,9 +272,6 @@ func publicProblem(err error) string {
 
 // sendReport sends this node's report to the provider, on connecting and whenever it changes.
 func (sc *sharedConn) sendReport() {
-	if sc.version < 2 {
-		return
-	}
 	ctx, cancel := context.WithTimeout(sc.ctx, inspectTimeout)
 	defer cancel()
 	_, _ = sc.exchangeReports(ctx, sc.link.announce.Swap(false), false) // best effort: AskUptake and the next connection repeat it
@@ -301,6 +297,7 @@ func (h *Hub) Inspect(ctx context.Context, request *linkv1.InspectRequest) (*lin
 		l.mu.Lock()
 		l.consumerReport = sanitized
 		l.mu.Unlock()
+		l.noteSoftware(received.GetSoftware())
 		if received.GetState() == restartState {
 			l.expectRestart()
 		}

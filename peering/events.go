@@ -78,6 +78,20 @@ func callProvider[Q, A any](
 	if err != nil {
 		return none, err
 	}
+	if err := r.link.checkRestricted(searcherOf(request), model.KindUnsupported); err != nil {
+		return none, err
+	}
 	answer, err := ask(client, ctx, request)
 	return answer, proto.FromStatus(err)
+}
+
+// searcherOf returns the caller of a search or a count, and nil for any other request.
+func searcherOf(request any) *linkv1.Principal {
+	switch q := request.(type) {
+	case *linkv1.SearchRequest:
+		return q.GetPrincipal()
+	case *linkv1.CountRequest:
+		return q.GetSearch().GetPrincipal()
+	}
+	return nil
 }

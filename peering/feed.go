@@ -90,26 +90,23 @@ func (f *feed) start(sc *sharedConn) {
 func (f *feed) run(ctx context.Context, sc *sharedConn) {
 	for attempt := 0; f.waitOutPenalty(ctx, sc); attempt++ {
 		began := f.link.hub.now()
-		err := sc.checkVersion(f)
-		if err == nil {
-			f.mount.Mirror.restarting.Store(false)
-			err = f.follow(ctx, sc)
-			if o, broken := err.(violation); broken { //nolint:errorlint // as in endsWith
-				f.link.recordViolation(o.error)
-			}
-			if announcesRestart(err) {
-				f.link.expectRestart()
-			}
-			if limitedHere(err) {
-				f.overflowed(err)
-			}
-			if ctx.Err() != nil {
-				return
-			}
-			if sc.endsWith(err) {
-				sc.fail(err)
-				return
-			}
+		f.mount.Mirror.restarting.Store(false)
+		err := f.follow(ctx, sc)
+		if o, broken := err.(violation); broken { //nolint:errorlint // as in endsWith
+			f.link.recordViolation(o.error)
+		}
+		if announcesRestart(err) {
+			f.link.expectRestart()
+		}
+		if limitedHere(err) {
+			f.overflowed(err)
+		}
+		if ctx.Err() != nil {
+			return
+		}
+		if sc.endsWith(err) {
+			sc.fail(err)
+			return
 		}
 		f.recordEnd(err)
 		if time.Duration(f.link.hub.now()-began) > steadyTime {

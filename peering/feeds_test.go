@@ -269,27 +269,6 @@ func TestLinkWithoutFeeds(t *testing.T) {
 	waittest.Until(t, "both ends are up", func() bool { return hq.in("down", StateUp)() && berlin.in("up", StateUp)() })
 }
 
-// A version 1 provider has a single, unnamed export.
-func TestProviderOfVersion1ShowsOneThing(t *testing.T) {
-	t.Parallel()
-	known := pins{}
-	hq, berlin := newLinked(t, "hq", known), newLinked(t, "berlin", known)
-	berlin.hub.version = 1
-	berlin.put("/a/one")
-	down := consume(hq, berlin, true, berlin.address)
-	down.Mounts = []Mount{hq.mounting("x", "", berlin), hq.mounting("y", "", berlin), hq.mounting("z", "up", berlin)}
-	hq.hub.Reconcile([]LinkConfig{down})
-	berlin.hub.Reconcile([]LinkConfig{provide(berlin, hq, false)})
-	waittest.Until(t, "the first is there", hq.reads("/x/a/one:interval", "1s good"))
-	waittest.Until(t, "the others say why not", func() bool {
-		y, z := hq.feed("down", "y"), hq.feed("down", "z")
-		return y.State == StateRefused && z.State == StateRefused && strings.Contains(y.Detail, "only one export")
-	})
-	if _, there := hq.tree.Lookup(model.MustPath("/z/a/one")); there {
-		t.Error("what a provider shows that knows no names was taken for something that has one")
-	}
-}
-
 // The empty name means the export that the link was made with, or the first.
 func TestExportFor(t *testing.T) {
 	for _, test := range []struct {

@@ -27,7 +27,7 @@ func victim(t testing.TB) (*node, *Consumer) {
 
 func welcomeOf(n *node) *linkv1.ProviderFrame {
 	return &linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Welcome{Welcome: &linkv1.Welcome{
-		Version: 1, Node: n.hop.Node[:], Name: n.hop.Name, Epoch: proto.FromEpoch(n.epoch), View: 5, Chain: proto.FromChain(n.chain),
+		Version: protocolVersion, Node: n.hop.Node[:], Name: n.hop.Name, Epoch: proto.FromEpoch(n.epoch), View: 5, Chain: proto.FromChain(n.chain),
 		Resume: linkv1.Resume_RESUME_DELTA,
 	}}}
 }
@@ -215,7 +215,7 @@ func TestNothingPilesUpAtTheConsumer(t *testing.T) {
 	for _, some := c.Next(); some; _, some = c.Next() {
 		frames++
 	}
-	if frames > 4 {
+	if frames > 5 { // the permit is among them
 		t.Errorf("%d frames wait", frames)
 	}
 }

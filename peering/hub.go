@@ -48,6 +48,11 @@ type HubConfig struct {
 	Lines Lines
 	// Software is the program's version.
 	Software string
+	// Release is the program's release, which it names in the handshake.
+	Release string
+	// Outdated reports whether a peer's release is too old for this node to work fully with it. Such a
+	// peer stays linked, but is sent no request or search of a restricted caller. It is optional.
+	Outdated func(release string) bool
 	// Upgraded is sent to consumers, which pass it on with the freshness of their mounts.
 	Upgraded Upgraded
 	// Inspect can add to this node's report on a link before it is sent to the peer.
@@ -121,7 +126,6 @@ type Hub struct {
 	linkv1.UnimplementedJoinServiceServer
 	cfg       HubConfig
 	createdAt time.Time
-	version   uint32 // protocol version; lower in tests
 	log       hclog.Logger
 	listener  *connListener
 	incoming  chan incomingConn // from Accept
@@ -186,7 +190,7 @@ func NewHub(cfg HubConfig) *Hub {
 		cfg.Lines = noFaults{}
 	}
 	h := &Hub{
-		cfg: cfg, version: protocolVersion, createdAt: time.Now(), log: cfg.Logger.Named("peering"), listener: newConnListener(), server: newServer(), wake: make(chan struct{}, 1),
+		cfg: cfg, createdAt: time.Now(), log: cfg.Logger.Named("peering"), listener: newConnListener(), server: newServer(), wake: make(chan struct{}, 1),
 		links: make(map[string]*runningLink), refusals: make(map[string]pki.Refusal), listings: make(chan struct{}, 2),
 		incoming: make(chan incomingConn),
 	}

@@ -64,7 +64,7 @@ func newLinkedBeating(t *testing.T, name string, known pins, beat time.Duration,
 	n.address = listener.Addr().String()
 	n.hub = NewHub(HubConfig{
 		Self: n.hop, Epoch: n.epoch, Chain: n.chain, Tree: n.tree, Certificate: leaf.Current, Pins: known,
-		Logger: hclog.NewNullLogger(), Beat: beat,
+		Logger: hclog.NewNullLogger(), Beat: beat, Release: "1.2.0",
 	})
 	for _, change := range changes {
 		change(&n.hub.cfg)

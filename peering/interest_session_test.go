@@ -147,36 +147,6 @@ func TestBeatIsAgreed(t *testing.T) {
 	}
 }
 
-// A version 1 provider is never sent an update rate after its welcome, and everything that it sends
-// is accepted.
-func TestVersion1IsNotAsked(t *testing.T) {
-	hq, berlin := newNode("hq"), newNode("berlin")
-	berlin.put("/a")
-	m := mirrorOf(hq, berlin, "/berlin")
-	c := NewConsumer(m, "link", []byte("0123456789abcdef"), testBeat)
-	p := newProvider(berlin)
-	defer p.Close()
-	hello, _ := c.Next()
-	hello.GetHello().Version = 1
-	if err := p.Receive(hello, 100*second); err != nil {
-		t.Fatal(err)
-	}
-	welcome, _ := p.Next(100 * second)
-	if err := c.receive(welcome.Frame, 0, 100*second); err != nil {
-		t.Fatal(err)
-	}
-	m.Want([]follow.InterestRule{ruleOf("/**", follow.Never)})
-	c.Tick(100 * second)
-	for frame, some := c.Next(); some; frame, some = c.Next() {
-		if frame.GetInterest() != nil {
-			t.Error("it is asked for a pace")
-		}
-	}
-	if c.Paced() || m.paced {
-		t.Error("it is taken to tell less than everything")
-	}
-}
-
 // A malicious update-rate request ends the session and costs nothing.
 func TestHostileInterest(t *testing.T) {
 	many := make([]follow.InterestRule, maxReceivedRules+1)

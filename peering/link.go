@@ -57,10 +57,9 @@ type Mount struct {
 // maxFeeds limits the exports that one link carries at a time.
 const maxFeeds = 64
 
-// ExportFor resolves an export name from a consumer to an index in exports. The empty name, the
-// only one in protocol version 1, means the export created with the link (it has the link's name),
-// or else the only export. It matches none among several others, because a mount must not switch to
-// a different export when its own is removed.
+// ExportFor resolves an export name from a consumer to an index in exports. The empty name means
+// the export created with the link (it has the link's name), or else the only export. It matches none
+// among several others, because a mount must not switch to a different export when its own is removed.
 func ExportFor(link, name string, exports []string) (at int, found bool) {
 	for i, e := range exports {
 		isDefault := e == link || len(exports) == 1
@@ -144,6 +143,8 @@ type link struct {
 	dialling       bool           // a new bulk connection is being dialled
 	endReason      error          // why the connection ended, if known
 	backupStreams  int            // open backup streams
+	shownRelease   Release        // what the handshake showed of the peer
+	peerSoftware   string         // the version in its last report
 	consumerReport *Told          // the consumer's last report
 	budget         *requestBudget // shared by all of the consumer's connections
 	refusalSent    chan struct{}  // closed once the consumer has been told of a revocation

@@ -15,6 +15,9 @@ func (l *link) execute(ctx context.Context, request *linkv1.ExecuteRequest) (*li
 	if err != nil {
 		return nil, err
 	}
+	if err := l.checkRestricted(request.GetPrincipal(), model.KindDenied); err != nil {
+		return nil, err
+	}
 	response, err := client.Execute(ctx, request)
 	if err != nil && !proto.Told(err) && ctx.Err() == nil {
 		return nil, l.unanswered(proto.FromStatus(err))

@@ -104,7 +104,9 @@ func (l *link) addSession(hello *linkv1.Hello, conn *peerConn, cancel context.Ca
 	l.endReason = nil
 	defer l.wake()
 	l.current = conn
-	l.status.Version = min(protocolVersion, hello.GetVersion())
+	if l.shownRelease.Number == "" || l.shownRelease.OrEarlier {
+		l.setRelease(releaseOfHello(hello))
+	}
 	l.status.Address = conn.peer.Address
 	return s, nil
 }

@@ -39,7 +39,7 @@ type Status struct {
 	Problem  string     // the last connection error, retained after reconnecting
 	Failed   model.Time // when Problem occurred
 	PeerName string
-	Version  uint32        // negotiated protocol version; 0 until known
+	Release  Release       // the peer's
 	Heard    model.Time    // when the peer was last confirmed alive
 	Stale    bool          // consumer only: some mirrored data has not caught up after an outage
 	Contexts int           // consumer only: number of mirrored contexts

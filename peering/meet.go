@@ -9,9 +9,6 @@ import (
 	"banyan/pki"
 	"banyan/proto"
 	"banyan/proto/linkv1"
-
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 )
 
 // RestoreID names one restore of a node from a backup.
@@ -42,29 +39,28 @@ const (
 	maxRestores = 1024
 )
 
-// exchangeEpochs fetches the provider's epoch and protocol version, and has the epoch checked before
+// exchangeEpochs fetches the provider's epoch and release, and has the epoch checked before
 // anything else is exchanged. A refusal is sent to the peer. A local failure of the check is not,
 // because it must not lead anyone to stop the peer as a clone.
-func (l *link) exchangeEpochs(ctx context.Context, conn *peerConn, live bool) (version uint32, err error) {
+func (l *link) exchangeEpochs(ctx context.Context, conn *peerConn, live bool) (release string, err error) {
 	clientConn, err := conn.grpc()
 	if err != nil {
-		return 0, err
+		return "", err
 	}
 	client := linkv1.NewLinkServiceClient(clientConn)
 	ctx, cancel := context.WithTimeout(ctx, meetTimeout)
 	defer cancel()
 	response, err := l.requestEpoch(ctx, client)
 	if err != nil {
-		return 0, err
+		return "", err
 	}
-	version = min(protocolVersion, max(1, response.GetVersion()))
-	if l.hub.cfg.Meet == nil || response == nil {
-		return version, nil
+	if l.hub.cfg.Meet == nil {
+		return response.GetRelease(), nil
 	}
 	presented, err := readLife(response)
 	if err != nil {
 		l.recordViolation(err)
-		return 0, err
+		return "", err
 	}
 	l.mu.Lock()
 	m := Meeting{Link: l.cfg.Name, Address: conn.peer.Address, Told: presented, Known: l.knownChain, Heard: max(l.heard, l.status.Heard), Live: live}
@@ -75,25 +71,23 @@ func (l *link) exchangeEpochs(ctx context.Context, conn *peerConn, live bool) (v
 		if _, refused := pki.RefusalOf(err); refused {
 			_, _ = client.Meet(ctx, &linkv1.MeetRequest{Refused: proto.FromError(err)}) // best effort: the refusal stands either way
 		}
-		return 0, err
+		return "", err
 	}
 	l.mu.Lock()
 	l.knownChain = presented.Chain
 	l.knownAddress = conn.peer.Address
 	l.mu.Unlock()
 	l.learnMembers(ctx, conn, response.GetMembers())
-	return version, nil
+	return response.GetRelease(), nil
 }
 
-// requestEpoch requests the provider's epoch. It returns nil for versions that predate restores.
+// requestEpoch requests the provider's epoch.
 func (l *link) requestEpoch(ctx context.Context, client linkv1.LinkServiceClient) (*linkv1.MeetResponse, error) {
 	if err := l.hub.confirm(ctx); err != nil {
 		return nil, err
 	}
 	response, err := client.Meet(ctx, l.hub.ownEpoch())
 	switch {
-	case status.Code(err) == codes.Unimplemented:
-		return nil, nil //nolint:nilnil // an old provider has no epoch, which is not an error
 	case err != nil:
 		return nil, proto.FromStatus(err)
 	case response.GetRefusal() != "":
@@ -130,7 +124,7 @@ func (h *Hub) confirm(ctx context.Context) error {
 
 // ownEpoch returns this node's chain and restores.
 func (h *Hub) ownEpoch() *linkv1.MeetRequest {
-	life := &linkv1.MeetRequest{Version: protocolVersion, Chain: proto.FromChain(h.cfg.Chain), Members: h.ownMembers()}
+	life := &linkv1.MeetRequest{Version: protocolVersion, Release: h.cfg.Release, Chain: proto.FromChain(h.cfg.Chain), Members: h.ownMembers()}
 	for _, id := range h.cfg.Restores {
 		life.Restores = append(life.Restores, id[:])
 	}
@@ -141,7 +135,7 @@ func (h *Hub) ownEpoch() *linkv1.MeetRequest {
 // consumer if the link may not be used.
 func (h *Hub) Meet(ctx context.Context, request *linkv1.MeetRequest) (*linkv1.MeetResponse, error) {
 	l, conn, err := h.caller(ctx)
-	if reason, refused := pki.RefusalOf(err); refused && request.GetVersion() >= 2 {
+	if reason, refused := pki.RefusalOf(err); refused {
 		return &linkv1.MeetResponse{Version: protocolVersion, Error: proto.FromError(err), Refusal: reason.String()}, nil
 	}
 	if err != nil {
@@ -159,14 +153,15 @@ func (h *Hub) Meet(ctx context.Context, request *linkv1.MeetRequest) (*linkv1.Me
 		err = l.checkEpoch(ctx, conn, request)
 	}
 	if reason, refused := pki.RefusalOf(err); refused {
-		return &linkv1.MeetResponse{Version: h.version, Error: proto.FromError(err), Refusal: reason.String()}, nil
+		return &linkv1.MeetResponse{Version: protocolVersion, Error: proto.FromError(err), Refusal: reason.String()}, nil
 	}
 	if err != nil { // not a refusal: the consumer retries
 		return nil, proto.Status(err)
 	}
+	l.noteConsumerRelease(request.GetRelease())
 	l.learnMembers(ctx, conn, request.GetMembers())
 	own := h.ownEpoch()
-	return &linkv1.MeetResponse{Version: h.version, Chain: own.GetChain(), Restores: own.GetRestores(), Members: own.GetMembers()}, nil
+	return &linkv1.MeetResponse{Version: protocolVersion, Release: own.GetRelease(), Chain: own.GetChain(), Restores: own.GetRestores(), Members: own.GetMembers()}, nil
 }
 
 // maxReason limits the length of a peer's text that is displayed.

@@ -12,8 +12,7 @@ import (
 	"banyan/proto/modelv1"
 )
 
-// checkEpoch checks a consumer's epoch before this node reveals anything. A consumer that presents
-// none speaks version 1, and is accepted.
+// checkEpoch checks a consumer's epoch before this node reveals anything.
 func (l *link) checkEpoch(ctx context.Context, conn *peerConn, request *linkv1.MeetRequest) error {
 	if l.hub.cfg.Meet == nil || request.GetChain() == nil {
 		return nil
@@ -77,8 +76,8 @@ const (
 
 // recordArrival detects two nodes with the same ID that alternate on a link. A node presents one
 // certificate at a time and never returns to an older one, so two alternating certificates mean two
-// nodes. Copies of a running machine share the certificate but differ by address. This is how
-// version 1 clones, which present no epoch, are detected.
+// nodes. Copies of a running machine share the certificate but differ by address. They also share the
+// epoch, so only this detects them.
 func (l *link) recordArrival(conn *peerConn) {
 	host, _, err := net.SplitHostPort(conn.peer.Address)
 	if err != nil {

@@ -111,5 +111,6 @@ func (sc *sharedConn) exchangeReports(ctx context.Context, announce, check bool)
 		return nil, err
 	}
 	l.receiveUptake(ctx, l.sanitizeReport(report, l.hub.clock()).InspectResponse)
+	l.noteSoftware(report.GetSoftware())
 	return report, nil
 }

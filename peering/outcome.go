@@ -22,8 +22,7 @@ func (h *Hub) Look(ctx context.Context, request *linkv1.ExecuteRequest) (*linkv1
 	return response, proto.Status(err)
 }
 
-// AskFate asks a link's provider for the outcome of a request. If the provider or a node behind it
-// is too old to answer, the error is of kind unsupported.
+// AskFate asks a link's provider for the outcome of a request.
 func (h *Hub) AskFate(ctx context.Context, name string, request *linkv1.ExecuteRequest) (*linkv1.ExecuteResponse, error) {
 	h.mu.Lock()
 	r := h.links[name]

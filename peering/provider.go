@@ -11,9 +11,8 @@ import (
 	"banyan/tree"
 )
 
-// protocolVersion is the newest link protocol that this program speaks. Peers use the lower of
-// their two versions, and never send newer frames. Version 1 has one export per link. Version 2
-// adds multiple exports, requested update rates, permits and freshness reports.
+// protocolVersion is the link protocol that every release speaks. It is still sent, since a peer would
+// take its absence for an earlier protocol.
 const protocolVersion = 2
 
 // ProviderConfig configures one session with a consumer.
@@ -46,7 +45,6 @@ type Provider struct {
 	heartbeats       *heartbeats
 	follower         *follow.Follower
 	hello            *linkv1.Hello
-	version          uint32 // negotiated protocol version; 0 before the hello
 	known            map[model.Path]follow.Known
 	nextMissingCheck int        // length of known at which sendMissing runs next
 	from             uint64     // change number at which the session resumes
@@ -243,7 +241,7 @@ func (p *Provider) Tick(now model.Time) {
 	if beat == nil {
 		return
 	}
-	if p.cfg.Fresh != nil && p.version >= 2 {
+	if p.cfg.Fresh != nil {
 		if report := p.fresh.next(p.cfg.Fresh(), p.cfg.View, p.heartbeats.interval, now, p.heartbeats.wallTime(now)); report != nil {
 			p.queue = append(p.queue, &linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Freshness{Freshness: report}})
 		}

@@ -72,9 +72,7 @@ func (p *Provider) nextDelta(now model.Time) (Out, bool) {
 	b.delta.Head = p.pending.Head
 	for len(p.pending.Gone) > 0 && b.bytes < maxChunkBytes {
 		if !fault.Planted(fault.RemovalLost) {
-			gone := p.pending.Gone[0]
-			gone.Withdrawn = gone.Withdrawn && p.version >= 2
-			b.remove(&gone)
+			b.remove(&p.pending.Gone[0])
 		}
 		p.pending.Gone = p.pending.Gone[1:]
 	}
@@ -94,7 +92,7 @@ func (p *Provider) nextDelta(now model.Time) (Out, bool) {
 	out := Out{Frame: deltaFrame(b), Bulk: p.bulk}
 	if len(p.pending.Entries) == 0 && len(p.pending.Gone) == 0 {
 		b.delta.Through = p.pending.Through
-		if p.resetSchemas && p.version >= 2 {
+		if p.resetSchemas {
 			p.resetSchemas, b.delta.Anew = false, true
 			p.differences.paused = true
 			clear(p.schemas[0])

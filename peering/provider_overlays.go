@@ -41,11 +41,7 @@ func (p *Provider) overlaysFrame(stale []follow.Stale, changes, samples uint64) 
 		if s.Hop == "" {
 			s.Hop, s.Nodes = "behind "+p.cfg.Name, tree.Ends{1: p.cfg.Node}
 		}
-		wire := &linkv1.Stale{Path: s.Path.String(), Since: int64(s.Since), Hop: s.Hop, Before: s.Before}
-		if p.version >= 2 {
-			wire.Nodes = writeEnds(s.Nodes)
-		}
-		o.Stale = append(o.Stale, wire)
+		o.Stale = append(o.Stale, &linkv1.Stale{Path: s.Path.String(), Since: int64(s.Since), Hop: s.Hop, Before: s.Before, Nodes: writeEnds(s.Nodes)})
 	}
 	return &linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Overlays{Overlays: o}}
 }

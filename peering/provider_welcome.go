@@ -17,11 +17,8 @@ func (p *Provider) welcome(hello *linkv1.Hello, now model.Time) error {
 		return model.Errorf(model.KindInvalid, "received a second hello")
 	}
 	p.hello = hello
-	p.version = min(protocolVersion, hello.GetVersion())
-	if p.version >= 2 {
-		p.differences.limit = int64(min(hello.GetDifferencesMemory(), maxRemembered))
-	}
-	if p.version >= 2 && hello.GetReturnsMarks() {
+	p.differences.limit = int64(min(hello.GetDifferencesMemory(), maxRemembered))
+	if hello.GetReturnsMarks() {
 		p.backlog.limit = firstBacklog
 	}
 	p.heartbeats.negotiateInterval(hello.GetBeatMilliseconds())
@@ -66,7 +63,7 @@ func (p *Provider) welcome(hello *linkv1.Hello, now model.Time) error {
 	}
 	p.queue = append(p.queue, &linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Welcome{Welcome: &linkv1.Welcome{
 		UpgradedFrom: p.cfg.Upgraded.From, UpgradedAt: int64(p.cfg.Upgraded.At),
-		Version: p.version, Node: p.cfg.Node[:], Name: p.cfg.Name, Epoch: proto.FromEpoch(p.cfg.Epoch),
+		Version: protocolVersion, Node: p.cfg.Node[:], Name: p.cfg.Name, Epoch: proto.FromEpoch(p.cfg.Epoch),
 		View: p.cfg.View.ID, Chain: proto.FromChain(p.cfg.Chain), From: p.from, Resume: resume,
 		Bindings: uint32(p.bindings), BeatMilliseconds: uint32(p.heartbeats.interval / time.Millisecond),
 	}}})
@@ -166,7 +163,7 @@ func (p *Provider) sendMissing() {
 		b := newDeltaBuilder()
 		b.delta.Head = 1 // a Head above Through tells the consumer that more follows
 		for ; len(gone) > 0 && len(b.delta.Removals) < maxGone && b.bytes < goneBytes; gone = gone[1:] {
-			gone[0].Withdrawn = p.version >= 2
+			gone[0].Withdrawn = true
 			b.remove(&gone[0])
 		}
 		p.queue = append(p.queue, deltaFrame(b))

@@ -27,7 +27,7 @@ const (
 	announceTimeout = 2 * time.Second
 )
 
-// These texts are part of the protocol and must not be reworded. Older releases show them, and pass
+// These texts are part of the protocol and must not be reworded. Peers show them, and pass
 // the last one on to the tiers above.
 const (
 	restartFarewell = " shut down for a planned restart; waiting for it to come back" // ends a provider's farewell

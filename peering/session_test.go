@@ -14,7 +14,6 @@ import (
 	"banyan/tree"
 
 	pb "google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoregistry"
 )
 
 // everything selects all that there is.
@@ -109,7 +108,6 @@ type wire struct {
 	paused      bool                   // nothing crosses from the provider
 	crossed     func()                 // called after each frame of the provider
 	heard       func(frame pb.Message) // receives each frame of either end
-	version1    *protoregistry.Files   // the consumer speaks version 1, which knows these messages
 }
 
 const testBeat = 2 * time.Second
@@ -154,9 +152,6 @@ func (w *wire) settle() {
 		w.consumer.Tick(w.now)
 		for frame, some := w.consumer.Next(); some; frame, some = w.consumer.Next() {
 			moved = true
-			if hello := frame.GetHello(); hello != nil && w.version1 != nil {
-				hello.Version, hello.Export, hello.BeatMilliseconds, hello.Interest = 1, "", 0, nil
-			}
 			if w.heard != nil {
 				w.heard(frame)
 			}
@@ -206,11 +201,6 @@ func (w *wire) cross(out Out) {
 			w.t.Fatal(err)
 		}
 		w.heard(frame)
-	}
-	if w.version1 != nil {
-		if unknown := unknownOf(w.t, w.version1, "ProviderFrame", raw.Bytes); unknown != "" {
-			w.t.Errorf("a consumer of version 1 is told %s", unknown)
-		}
 	}
 	if err := w.consumer.ReceiveRaw(raw, w.now); err != nil {
 		w.t.Fatal(err)

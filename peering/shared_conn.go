@@ -2,7 +2,6 @@ package peering
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"time"
 
@@ -17,7 +16,6 @@ type sharedConn struct {
 	link       *link
 	conn       *peerConn
 	client     linkv1.LinkServiceClient
-	version    uint32          // negotiated protocol version
 	ctx        context.Context //nolint:containedctx // the connection's context, for feeds that are added while it is up
 	cancel     context.CancelFunc
 	work       sync.WaitGroup
@@ -31,7 +29,7 @@ type sharedConn struct {
 // consume runs the link's feeds over conn until it ends.
 func (l *link) consume(ctx context.Context, conn *peerConn) error {
 	defer conn.abandon()
-	version, err := l.exchangeEpochs(ctx, conn, false)
+	named, err := l.exchangeEpochs(ctx, conn, false)
 	if err != nil {
 		return err
 	}
@@ -39,14 +37,19 @@ func (l *link) consume(ctx context.Context, conn *peerConn) error {
 	if err != nil {
 		return err
 	}
+	release, err := providerRelease(ctx, linkv1.NewLinkServiceClient(clientConn), named)
+	if err != nil {
+		return err
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	sc := &sharedConn{link: l, conn: conn, version: version, ctx: ctx, cancel: cancel, bulkWanted: make(chan struct{}, 1)}
+	sc := &sharedConn{link: l, conn: conn, ctx: ctx, cancel: cancel, bulkWanted: make(chan struct{}, 1)}
 	sc.client = linkv1.NewLinkServiceClient(checkedClient{clientConn, sc})
 	l.pinged.Store(conn)
 	defer l.pinged.Store(nil)
 	l.mu.Lock()
-	l.shared, l.status.Version = sc, version
+	l.shared = sc
+	l.setRelease(release)
 	for _, f := range l.feeds {
 		f.start(sc)
 	}
@@ -164,9 +167,9 @@ func (sc *sharedConn) fail(err error) {
 }
 
 // endsWith reports whether a session's error also ends the connection: the peer ended the link,
-// violated the protocol, or the connection broke. With a version 1 peer every error does.
+// violated the protocol, or the connection broke.
 func (sc *sharedConn) endsWith(err error) bool {
-	if sc.version < 2 || closed(sc.conn) {
+	if closed(sc.conn) {
 		return true
 	}
 	switch err.(type) { //nolint:errorlint // they are made in one place and never wrapped
@@ -181,22 +184,6 @@ type linkEnds struct{ error }
 
 // Unwrap returns the reason.
 func (e linkEnds) Unwrap() error { return e.error }
-
-// checkVersion returns an error if the peer's protocol version cannot carry the feed.
-func (sc *sharedConn) checkVersion(f *feed) error {
-	if sc.version >= 2 {
-		return nil
-	}
-	sc.link.mu.Lock()
-	defer sc.link.mu.Unlock()
-	if f.mount.Export == "" && slices.Index(sc.link.feeds, f) == 0 {
-		return nil
-	}
-	return &model.Error{
-		Kind: model.KindUnsupported, Detail: "the other node's version supports only one export per link",
-		Remedy: "use one mount without an export name until the other node is upgraded",
-	}
-}
 
 // idleCheckInterval is how often a connection without sessions is checked.
 const idleCheckInterval = 5 * time.Second

@@ -176,7 +176,7 @@ func (sc *sharedConn) receiveBackups(conn *peerConn) {
 		for attempt := 0; ; attempt++ {
 			began := hub.now()
 			if err := sc.runBackupStream(sc.ctx, client); model.KindOf(proto.FromStatus(err)) == model.KindUnsupported {
-				return // the provider's version has no backups
+				return // the provider sends no backups
 			}
 			if time.Duration(hub.now()-began) > steadyTime {
 				attempt = 0

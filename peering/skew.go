@@ -6,7 +6,7 @@ import (
 )
 
 // maxSkew is the clock difference above which a link reports it. Clocks never determine order, so
-// skew only affects displayed times and, with older versions, certificate validity.
+// skew only affects displayed times.
 const maxSkew = 30 * time.Second
 
 // describeSkew describes the peer's clock skew, or returns "" if it is small. The text ignores small

@@ -96,7 +96,7 @@ func (s *webServer) refused(answer *http.Response) error {
 			"allow WebSockets to the path "+s.path+" of this address and add no Origin header to them, or exempt it from inspection")
 	}
 	return webRefusal("a web server answers at this address, but no node accepts links behind it: "+status+who,
-		"check the address, and that its reverse proxy passes on the path "+s.path+"; a node of release "+lastWithoutWebSocket+" or earlier needs its port for links, 7443 by default")
+		"check the address, and that its reverse proxy passes on the path "+s.path)
 }
 
 func (s *webServer) wantsCertificate(facts string) error {

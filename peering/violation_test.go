@@ -46,36 +46,32 @@ func (b *bomber) RecvMsg(into any) error {
 // A provider that exceeds the limit is accepted again with exponential backoff, even if it closes the
 // connection itself and reconnects at once.
 func TestOverflowIsHeardLessOnNewLines(t *testing.T) {
-	for _, version := range []uint32{1, protocolVersion} {
-		t.Run(fmt.Sprintf("version %d", version), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				hub := NewHub(HubConfig{Logger: hclog.NewNullLogger(), Reconnect: 10 * time.Second})
-				defer hub.server.Stop()
-				hq, berlin := newNode("hq"), newNode("berlin")
-				m := mirrorOf(hq, berlin, "/m")
-				m.cfg.MostRows = 1
-				l := newLink(hub, LinkConfig{Name: "down", Mounts: []Mount{{Name: "down", Mirror: m}}})
-				provider := &bomber{told: []*linkv1.ProviderFrame{welcomeOf(berlin), schemaFrame(probeSchema), deltaIn(deltaOf("/a", "/b"))}}
-				for end := time.Now().Add(time.Minute); time.Now().Before(end); {
-					ctx, cancel := context.WithCancel(t.Context())
-					ln := &sharedConn{link: l, conn: &peerConn{done: make(chan struct{})}, client: provider, version: version, ctx: ctx, cancel: cancel, bulkWanted: make(chan struct{}, 1)}
-					provider.thrown = func() { close(ln.conn.done) }
-					l.mu.Lock()
-					l.feeds[0].start(ln)
-					l.mu.Unlock()
-					ln.work.Wait()
-					cancel()
-					time.Sleep(20 * time.Millisecond) // by the fake clock: what a new connection takes
-				}
-				if got := len(provider.began); got < 8 || got > 20 {
-					t.Errorf("within a minute %d sessions told too much", got)
-				}
-				if l.blockedFor() > 0 || l.feeds[0].overLimit.left(hub.now()) > 10*time.Second {
-					t.Error("it is an offence, or rests for too long")
-				}
-			})
-		})
-	}
+	synctest.Test(t, func(t *testing.T) {
+		hub := NewHub(HubConfig{Logger: hclog.NewNullLogger(), Reconnect: 10 * time.Second})
+		defer hub.server.Stop()
+		hq, berlin := newNode("hq"), newNode("berlin")
+		m := mirrorOf(hq, berlin, "/m")
+		m.cfg.MostRows = 1
+		l := newLink(hub, LinkConfig{Name: "down", Mounts: []Mount{{Name: "down", Mirror: m}}})
+		provider := &bomber{told: []*linkv1.ProviderFrame{welcomeOf(berlin), schemaFrame(probeSchema), deltaIn(deltaOf("/a", "/b"))}}
+		for end := time.Now().Add(time.Minute); time.Now().Before(end); {
+			ctx, cancel := context.WithCancel(t.Context())
+			ln := &sharedConn{link: l, conn: &peerConn{done: make(chan struct{})}, client: provider, ctx: ctx, cancel: cancel, bulkWanted: make(chan struct{}, 1)}
+			provider.thrown = func() { close(ln.conn.done) }
+			l.mu.Lock()
+			l.feeds[0].start(ln)
+			l.mu.Unlock()
+			ln.work.Wait()
+			cancel()
+			time.Sleep(20 * time.Millisecond) // by the fake clock: what a new connection takes
+		}
+		if got := len(provider.began); got < 8 || got > 20 {
+			t.Errorf("within a minute %d sessions told too much", got)
+		}
+		if l.blockedFor() > 0 || l.feeds[0].overLimit.left(hub.now()) > 10*time.Second {
+			t.Error("it is an offence, or rests for too long")
+		}
+	})
 }
 
 // The backoff resets, so rare failures are not penalized for old ones.

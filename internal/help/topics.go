@@ -276,6 +276,7 @@ var topics = map[string]string{
 	"alert/node-memory-low":         "reference/operations#memory-limit",
 	"alert/node-out-of-memory":      "reference/operations#memory-limit",
 	"alert/node-cloned":             "reference/clones#choose-a-machine",
+	"alert/peer-outdated":           "reference/federation#mixed-versions",
 	"alert/uplink-down":             "reference/federation#troubleshooting-links",
 	"alert/nobody-on-call":          "reference/on-call#who-is-notified",
 	"alert/pagerduty-failing":       "reference/service-desks#acknowledging-in-pagerduty",

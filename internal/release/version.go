@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -42,4 +43,28 @@ func partsOf(version string) (all []part) {
 		}
 	}
 	return append(all, part{rank: end})
+}
+
+var versionStart = regexp.MustCompile(`^([0-9]{1,6})\.([0-9]{1,6})\.[0-9]`)
+
+// Distance returns how many releases lie from one version to another: 0 within 1.2.x, 1 from 1.2.x to
+// 1.3.x, and less than 0 if to is the earlier one. The first release of a major version counts as the
+// next after any of the major version before. It is 0 if either has no number, such as "devel".
+func Distance(from, to string) int {
+	a, b := versionStart.FindStringSubmatch(from), versionStart.FindStringSubmatch(to)
+	if a == nil || b == nil {
+		return 0
+	}
+	number := func(digits string) int {
+		n, _ := strconv.Atoi(digits) // the pattern admits only small numbers
+		return n
+	}
+
+	switch majors := number(b[1]) - number(a[1]); {
+	case majors < 0:
+		return -Distance(to, from)
+	case majors > 0:
+		return majors + number(b[2])
+	}
+	return number(b[2]) - number(a[2])
 }

@@ -183,9 +183,6 @@ func (l *link) deliverUp() bool {
 	if *frames {
 		l.world.note("%s: %v is told up", l, frame)
 	}
-	if hello := frame.GetHello(); hello != nil && (l.consumer.first || l.provider.first) {
-		hello.Version, hello.Export, hello.BeatMilliseconds, hello.Interest = 1, "", 0, nil
-	}
 	if err := l.p.Receive(frame, l.world.now); err != nil {
 		l.world.fail("%s: the provider refuses a frame: %v\n%v", l, err, frame)
 	}

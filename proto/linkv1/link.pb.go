@@ -881,7 +881,7 @@ type Hello struct {
 	Bindings uint32                 `protobuf:"varint,9,opt,name=bindings,proto3" json:"bindings,omitempty"` // it has this many bindings, within the epoch and the view
 	Newest   uint64                 `protobuf:"varint,10,opt,name=newest,proto3" json:"newest,omitempty"`    // the highest change number in its mirror, which may hold some changes beyond `changes`
 	// Selects one of this consumer's exports, whose sessions share the link's connections. Empty
-	// means the only export, which is all that version 1 supports.
+	// means the export that was created with the link, or else the only one.
 	Export            string    `protobuf:"bytes,11,opt,name=export,proto3" json:"export,omitempty"`
 	BeatMilliseconds  uint32    `protobuf:"varint,12,opt,name=beat_milliseconds,json=beatMilliseconds,proto3" json:"beat_milliseconds,omitempty"`    // the requested heartbeat interval; 0 leaves it to the provider
 	Interest          *Interest `protobuf:"bytes,13,opt,name=interest,proto3" json:"interest,omitempty"`                                             // the initial update rates; if absent, everything is live
@@ -2992,7 +2992,7 @@ type ExecuteRequest struct {
 	// apply to another context created there since.
 	Target        *modelv1.ContextId `protobuf:"bytes,13,opt,name=target,proto3" json:"target,omitempty"`
 	Document      []byte             `protobuf:"bytes,14,opt,name=document,proto3" json:"document,omitempty"` // if set, identifies a batch for idempotency instead of its edits, also with dry_run
-	Confirm       bool               `protobuf:"varint,16,opt,name=confirm,proto3" json:"confirm,omitempty"`  // wait until the device shows a command's effect; older versions pass it on
+	Confirm       bool               `protobuf:"varint,16,opt,name=confirm,proto3" json:"confirm,omitempty"`  // wait until the device shows a command's effect
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3352,11 +3352,14 @@ func (x *AuthorsResponse) GetStored() []*Restriction {
 // The caller, as the sender claims: the user, the node where they logged in, and the nodes that
 // forwarded the request.
 type Principal struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Person        string                 `protobuf:"bytes,1,opt,name=person,proto3" json:"person,omitempty"`
-	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
-	Relays        []string               `protobuf:"bytes,3,rep,name=relays,proto3" json:"relays,omitempty"`
-	Restriction   *Restriction           `protobuf:"bytes,4,opt,name=restriction,proto3" json:"restriction,omitempty"` // sent with Execute and Look; versions up to 0.3.0 drop it
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Person      string                 `protobuf:"bytes,1,opt,name=person,proto3" json:"person,omitempty"`
+	Node        string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	Relays      []string               `protobuf:"bytes,3,rep,name=relays,proto3" json:"relays,omitempty"`
+	Restriction *Restriction           `protobuf:"bytes,4,opt,name=restriction,proto3" json:"restriction,omitempty"` // sent with Execute and Look
+	// The caller lacks, on a part of the node that is asked, the right that the request or search needs.
+	// It is then not sent to an outdated node.
+	Restricted    bool `protobuf:"varint,5,opt,name=restricted,proto3" json:"restricted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3417,6 +3420,13 @@ func (x *Principal) GetRestriction() *Restriction {
 		return x.Restriction
 	}
 	return nil
+}
+
+func (x *Principal) GetRestricted() bool {
+	if x != nil {
+		return x.Restricted
+	}
+	return false
 }
 
 type SetOperation struct {
@@ -4103,8 +4113,8 @@ type ExecuteResponse struct {
 	Change        uint64                 `protobuf:"varint,5,opt,name=change,proto3" json:"change,omitempty"`                      // the responding peer's change number at which its tree shows the result
 	Fate          Fate                   `protobuf:"varint,6,opt,name=fate,proto3,enum=banyan.link.v1.Fate" json:"fate,omitempty"` // of a request with until
 	Owner         *modelv1.Position      `protobuf:"bytes,7,opt,name=owner,proto3" json:"owner,omitempty"`                         // the owner's latest revision, if the request has not run
-	Created       *modelv1.ContextId     `protobuf:"bytes,8,opt,name=created,proto3" json:"created,omitempty"`                     // the context that a CreateOperation made; older versions omit it
-	Command       *modelv1.CommandReport `protobuf:"bytes,9,opt,name=command,proto3" json:"command,omitempty"`                     // of a command to equipment; older versions pass it on
+	Created       *modelv1.ContextId     `protobuf:"bytes,8,opt,name=created,proto3" json:"created,omitempty"`                     // the context that a CreateOperation made
+	Command       *modelv1.CommandReport `protobuf:"bytes,9,opt,name=command,proto3" json:"command,omitempty"`                     // of a command to equipment
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4432,11 +4442,12 @@ func (x *RedeemResponse) GetTerms() *ExportTerms {
 
 type MeetRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Version       uint32                 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"` // the consumer's protocol version; 0 means 1
+	Version       uint32                 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"` // the consumer's protocol version
 	Refused       *modelv1.Error         `protobuf:"bytes,1,opt,name=refused,proto3" json:"refused,omitempty"`  // the consumer refuses this connection for this reason, and sends nothing more
 	Chain         *modelv1.Chain         `protobuf:"bytes,2,opt,name=chain,proto3" json:"chain,omitempty"`      // the consumer's own epoch chain, which the provider checks in the same way
 	Restores      [][]byte               `protobuf:"bytes,3,rep,name=restores,proto3" json:"restores,omitempty"`
 	Members       string                 `protobuf:"bytes,5,opt,name=members,proto3" json:"members,omitempty"` // as in MeetResponse
+	Release       string                 `protobuf:"bytes,6,opt,name=release,proto3" json:"release,omitempty"` // as in MeetResponse
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4506,14 +4517,22 @@ func (x *MeetRequest) GetMembers() string {
 	return ""
 }
 
+func (x *MeetRequest) GetRelease() string {
+	if x != nil {
+		return x.Release
+	}
+	return ""
+}
+
 type MeetResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Error         *modelv1.Error         `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`       // the provider refuses this epoch of the consumer
 	Chain         *modelv1.Chain         `protobuf:"bytes,1,opt,name=chain,proto3" json:"chain,omitempty"`       // of change numbers; the last epoch is the current one
 	Restores      [][]byte               `protobuf:"bytes,2,rep,name=restores,proto3" json:"restores,omitempty"` // IDs of the restores that the node went through, 16 bytes each, the newest last
-	Version       uint32                 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`  // the provider's protocol version; 0 means 1
+	Version       uint32                 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`  // the provider's protocol version
 	Refusal       string                 `protobuf:"bytes,5,opt,name=refusal,proto3" json:"refusal,omitempty"`   // the stable name of the reason why the link is refused; error has the text
 	Members       string                 `protobuf:"bytes,6,opt,name=members,proto3" json:"members,omitempty"`   // the addresses that the node announces, such as its members', HOST:PORT separated by commas
+	Release       string                 `protobuf:"bytes,7,opt,name=release,proto3" json:"release,omitempty"`   // the node's release, such as 0.7.0; releases up to 0.6.0 send none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4586,6 +4605,13 @@ func (x *MeetResponse) GetRefusal() string {
 func (x *MeetResponse) GetMembers() string {
 	if x != nil {
 		return x.Members
+	}
+	return ""
+}
+
+func (x *MeetResponse) GetRelease() string {
+	if x != nil {
+		return x.Release
 	}
 	return ""
 }
@@ -9050,12 +9076,15 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x0eAuthorsRequest\x125\n" +
 	"\aupdates\x18\x01 \x03(\v2\x1b.banyan.link.v1.RestrictionR\aupdates\"F\n" +
 	"\x0fAuthorsResponse\x123\n" +
-	"\x06stored\x18\x01 \x03(\v2\x1b.banyan.link.v1.RestrictionR\x06stored\"\x8e\x01\n" +
+	"\x06stored\x18\x01 \x03(\v2\x1b.banyan.link.v1.RestrictionR\x06stored\"\xae\x01\n" +
 	"\tPrincipal\x12\x16\n" +
 	"\x06person\x18\x01 \x01(\tR\x06person\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
 	"\x06relays\x18\x03 \x03(\tR\x06relays\x12=\n" +
-	"\vrestriction\x18\x04 \x01(\v2\x1b.banyan.link.v1.RestrictionR\vrestriction\"\x87\x01\n" +
+	"\vrestriction\x18\x04 \x01(\v2\x1b.banyan.link.v1.RestrictionR\vrestriction\x12\x1e\n" +
+	"\n" +
+	"restricted\x18\x05 \x01(\bR\n" +
+	"restricted\"\x87\x01\n" +
 	"\fSetOperation\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +
 	"\x05value\x18\x02 \x01(\v2\x16.banyan.model.v1.ValueR\x05value\x125\n" +
@@ -9126,20 +9155,22 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x04link\x18\x02 \x01(\tR\x04link\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x14\n" +
 	"\x05roots\x18\x04 \x03(\fR\x05roots\x121\n" +
-	"\x05terms\x18\x05 \x01(\v2\x1b.banyan.link.v1.ExportTermsR\x05terms\"\xbd\x01\n" +
+	"\x05terms\x18\x05 \x01(\v2\x1b.banyan.link.v1.ExportTermsR\x05terms\"\xd7\x01\n" +
 	"\vMeetRequest\x12\x18\n" +
 	"\aversion\x18\x04 \x01(\rR\aversion\x120\n" +
 	"\arefused\x18\x01 \x01(\v2\x16.banyan.model.v1.ErrorR\arefused\x12,\n" +
 	"\x05chain\x18\x02 \x01(\v2\x16.banyan.model.v1.ChainR\x05chain\x12\x1a\n" +
 	"\brestores\x18\x03 \x03(\fR\brestores\x12\x18\n" +
-	"\amembers\x18\x05 \x01(\tR\amembers\"\xd4\x01\n" +
+	"\amembers\x18\x05 \x01(\tR\amembers\x12\x18\n" +
+	"\arelease\x18\x06 \x01(\tR\arelease\"\xee\x01\n" +
 	"\fMeetResponse\x12,\n" +
 	"\x05error\x18\x03 \x01(\v2\x16.banyan.model.v1.ErrorR\x05error\x12,\n" +
 	"\x05chain\x18\x01 \x01(\v2\x16.banyan.model.v1.ChainR\x05chain\x12\x1a\n" +
 	"\brestores\x18\x02 \x03(\fR\brestores\x12\x18\n" +
 	"\aversion\x18\x04 \x01(\rR\aversion\x12\x18\n" +
 	"\arefusal\x18\x05 \x01(\tR\arefusal\x12\x18\n" +
-	"\amembers\x18\x06 \x01(\tR\amembers\"\x9e\x01\n" +
+	"\amembers\x18\x06 \x01(\tR\amembers\x12\x18\n" +
+	"\arelease\x18\a \x01(\tR\arelease\"\x9e\x01\n" +
 	"\vKeepRequest\x123\n" +
 	"\akeeping\x18\x01 \x01(\v2\x17.banyan.link.v1.KeepingH\x00R\akeeping\x124\n" +
 	"\x06answer\x18\x02 \x01(\v2\x1a.banyan.link.v1.KeepAnswerH\x00R\x06answer\x12\x1c\n" +

@@ -55,7 +55,7 @@ type LinkServiceClient interface {
 	// doubt.
 	Look(ctx context.Context, in *ExecuteRequest, opts ...grpc.CallOption) (*ExecuteResponse, error)
 	// Exchanges epochs on each new connection, before any session, to detect two nodes with the same
-	// ID. A peer too old to support it is accepted without this check.
+	// ID.
 	Meet(ctx context.Context, in *MeetRequest, opts ...grpc.CallOption) (*MeetResponse, error)
 	// Returns the access decisions of this node and those behind it, without performing the action.
 	// Each node adds its own decision and forwards the question.
@@ -256,7 +256,7 @@ type LinkServiceServer interface {
 	// doubt.
 	Look(context.Context, *ExecuteRequest) (*ExecuteResponse, error)
 	// Exchanges epochs on each new connection, before any session, to detect two nodes with the same
-	// ID. A peer too old to support it is accepted without this check.
+	// ID.
 	Meet(context.Context, *MeetRequest) (*MeetResponse, error)
 	// Returns the access decisions of this node and those behind it, without performing the action.
 	// Each node adds its own decision and forwards the question.

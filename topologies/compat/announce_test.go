@@ -9,23 +9,17 @@ import (
 	"banyan/internal/porttest"
 )
 
-// TestReleasedSiteAndAnAnnouncedAddress moves a current hq. A released site follows it, or is listed
-// as too old to.
+// TestReleasedSiteAndAnAnnouncedAddress moves a current hq. A site of the previous release follows it.
 func TestReleasedSiteAndAnAnnouncedAddress(t *testing.T) {
 	needs.Time(t)
 	release, current := versions(t)
+	if !release.isPrevious(t, current) {
+		return
+	}
 	hq, site := newPair(t, current, release)
 	moved := porttest.Reserve(t)
 	hq.cli("links", "announce", moved)
-	if !release.has(t, "cluster") {
-		hq.await(`(?m)^site +false +too-old `, "links", "announce")
-		return
-	}
-	learned := `(?m)^site +true +learned`
-	if release.predates040(t) {
-		learned += ` +it runs 0.3.0 or earlier`
-	}
-	hq.await(learned, "links", "announce")
+	hq.await(`(?m)^site +true +learned`, "links", "announce")
 
 	site.stop()
 	hq.stop()

@@ -29,7 +29,7 @@ var hourAgo = time.Now().Add(-time.Hour)
 func TestCorrectionReachesAReleasedCopy(t *testing.T) {
 	needs.Time(t)
 	release, current := versions(t)
-	if !release.revisesHistory(t) {
+	if !release.isPrevious(t, current) {
 		return
 	}
 	hq, site := newPair(t, release, current)

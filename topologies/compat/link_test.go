@@ -20,6 +20,17 @@ func TestMixedLinks(t *testing.T) {
 			hq.await(`(?m)^site .* up `, "links")
 			site.await(`(?m)^hq .* up `, "links")
 
+			shown, outdated := release.shownAs(t)
+			newer, link := hq, "/links/site"
+			if site.version.isCurrent() {
+				newer, link = site, "/links/hq"
+			}
+			newer.await(shown, "links")
+			newer.await(map[bool]string{true: `^it runs release`, false: `^"" +good`}[outdated], "get", link+":release_problem")
+			if outdated {
+				newer.await(`upgrade \w+: it runs release `+shown, "alerts")
+			}
+
 			hq.cli("set", mountedPump+":step", "2.5")
 			site.await(`^2\.5 +good`, "get", pump+":step")
 			hq.cli("call", mountedPump+":poll_now")
@@ -33,11 +44,10 @@ func TestMixedLinks(t *testing.T) {
 			hq.await("valve sticks", "events", "search", "--text", "valve")
 			hq.await(`"total":1\b`, "events", "count", "--source", "valve-7", "--json")
 
-			// A released provider takes an address for four words and knows no --anywhere.
 			site.cli("events", "append", pump, "deny 192.168.1.10", "--severity", "debug", "--source", "fw1")
 			site.cli("events", "append", pump, "deny 192.168.10.1", "--severity", "debug", "--source", "fw2")
-			hq.await(`"total":1\b`, "events", "count", "--text", "192.168.1.10", "--json")
-			if name == "released provider" {
+			if release.isPrevious(t, current) {
+				hq.await(`"total":1\b`, "events", "count", "--text", "192.168.1.10", "--json")
 				hq.await(`"total":1\b`, "events", "count", "--text", "deny fw2", "--anywhere", "--json")
 				hq.await(`^[^\n]*deny 192\.168\.10\.1[^\n]*\n?$`, "events", "search", "--text", "fw2", "--anywhere", "--format", "jsonl")
 				hq.await(`^[^\n]*deny 192\.168\.1\.10[^\n]*\n?$`, "events", "search", "--text", "192.168.1.10", "--format", "jsonl")

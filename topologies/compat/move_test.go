@@ -1,7 +1,6 @@
 package compat
 
 import (
-	"strings"
 	"testing"
 
 	"banyan/internal/needs"
@@ -11,23 +10,18 @@ import (
 func TestMovesAndPositions(t *testing.T) {
 	needs.Time(t)
 	release, current := versions(t)
+	if !release.isPrevious(t, current) {
+		return
+	}
 	relay, site := newPair(t, release, current)
 	top := newNode(t, current, "top")
 	relay.cli("join", top.cli("invite", "north", "--as", "consumer", "--mount", "/north"), "--export", "/**", "--right", "configure")
 	const far = "/north" + mountedPump
 	top.await(`^4711 +good`, "get", far+":seed")
 
-	// A relay that knows these requests passes them on. An older one says that it cannot.
-	relays := release.has(t, "move")
-	for _, args := range [][]string{{"move", far, far + "-2"}, {"move", far + "-2", far}, {"position", far, "--set", "1,2"}} {
-		if !relays && args[1] != far {
-			continue // nothing was moved, so there is nothing to move back
-		}
-		_, err := current.run(top.home, "", args...)
-		if relays != (err == nil) || !relays && !strings.Contains(err.Error(), "this version does not know") {
-			t.Errorf("banyan %s through a released node: %v", args[0], err)
-		}
-	}
+	top.cli("move", far, far+"-2")
+	top.cli("move", far+"-2", far)
+	top.cli("position", far, "--set", "1,2")
 
 	// It follows what is done at the owner, and relays the position.
 	site.cli("position", pump, "--set", "52.52,13.405")

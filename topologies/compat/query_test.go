@@ -42,12 +42,12 @@ func troubledWeek(r *rand.Rand, end time.Time) (readings, corrections string) {
 	return header + all.String(), header + corrected.String()
 }
 
-// TestHeavyQueriesAgreeWithThoseOverAllSamples asks an HQ of 0.4.0, which fetches every sample and gives
-// it to PromQL, and two current ones, of which one is behind the first. Each has an owner of either version.
-func TestHeavyQueriesAgreeWithThoseOverAllSamples(t *testing.T) {
+// TestHeavyQueriesAgreeWithThePreviousRelease asks an HQ of that release, and two current ones, of which
+// one is behind the first. Each has an owner of either version.
+func TestHeavyQueriesAgreeWithThePreviousRelease(t *testing.T) {
 	needs.Time(t)
 	release, current := versions(t)
-	if !release.is040(t) {
+	if !release.isPrevious(t, current) {
 		return
 	}
 	r, end := seedtest.Rand(t), time.Now().Add(-2*time.Hour).Truncate(time.Minute)

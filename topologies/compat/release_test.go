@@ -40,8 +40,12 @@ func versions(t *testing.T) (release, current version) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	release = version{filepath.Base(dir), filepath.Join(dir, "src"), filepath.Join(dir, "banyan")}
-	return release, version{currentName, root, filepath.Join(root, "bin", "banyan")}
+	return releaseIn(dir), version{currentName, root, filepath.Join(root, "bin", "banyan")}
+}
+
+// releaseIn returns the release that tools/build-release has built into a folder.
+func releaseIn(dir string) version {
+	return version{filepath.Base(dir), filepath.Join(dir, "src"), filepath.Join(dir, "banyan")}
 }
 
 // run runs the program with home as its working directory and profile folder, and returns its

@@ -14,10 +14,11 @@ import (
 func TestReplayWithARelease(t *testing.T) {
 	needs.Time(t)
 	release, current := versions(t)
-	if !release.has(t, "fleet") {
-		return // it accepts no assignments
+	if !release.isPrevious(t, current) {
+		return
 	}
-	for want, roles := range map[string][2]version{`partial +1 +0 `: {release, current}, `unknown +- +- +the site's release is too old`: {current, release}} {
+	const want = `partial +1 +0 `
+	for _, roles := range [][2]version{{release, current}, {current, release}} {
 		relay, site := newPair(t, roles[0], roles[1])
 		top := newNode(t, current, "top")
 		relay.cli("join", top.cli("invite", "north", "--as", "consumer", "--mount", "/north"), "--export", "/**", "--right", "configure")

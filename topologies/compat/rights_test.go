@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -21,42 +22,55 @@ func TestConfinedUsersGainNothingFromARelease(t *testing.T) {
 			top := newNode(t, current, "top")
 			relay.cli("join", top.cli("invite", "north", "--as", "consumer", "--mount", "/north"), "--export", "/**", "--right", "configure")
 			top.await(`^4711 +good`, "get", far+pump+":seed")
-			top.login("whole", top.cli("users", "add", "whole", "--rule", far+"/**=configure"), "--name", "whole")
-			top.login("part", top.cli("users", "add", "part", "--rule", far+"/devices/vault/**=none", "--rule", far+"/**=configure"), "--name", "part")
-			as := func(user, command string) error {
-				_, err := current.run(top.home, "", strings.Fields("--profile "+user+" "+command)...)
-				return err
-			}
+			whole := top.addUser("whole", far+"/**=configure")
+			part := top.addUser("part", far+"/devices/vault/**=none", far+"/**=configure")
 			const definition = " alert watch=/devices/*:setpoint when=value>80"
 
 			top.cli(strings.Fields("create " + far + "/alerts/hot" + definition)...)
-			eventually(t, func() error { return as("whole", "create "+far+"/alerts/whole"+definition) })
+			_, outdated := release.shownAs(t)
+			if !outdated || name == "owner" { // at an outdated relay, this user's rights are restricted too
+				eventually(t, func() error {
+					_, err := whole("create " + far + "/alerts/whole" + definition)
+					return err
+				})
+			}
 			for _, command := range []string{
 				"set " + far + pump + ":setpoint 5", "set " + far + pump + ":step 2", "call " + far + pump + ":poll_now",
 				"create " + far + "/devices/new simulator points=2", "remove " + far + "/devices/new",
-				"create " + far + "/dashboards/d dashboard", "set " + far + "/alerts/whole:enabled false", "remove " + far + "/alerts/whole",
+				"create " + far + "/dashboards/d dashboard", "create " + far + "/alerts/part" + definition,
 			} {
-				if err := as("part", command); err != nil {
-					t.Error(err)
-				}
-			}
-
-			if !release.predates040(t) { // it applies the user's rules, so nothing has to be refused
-				if err := as("part", "create "+far+"/alerts/part"+definition); err != nil {
-					t.Error(err)
-				}
-				return
-			}
-			for _, command := range []string{
-				"create " + far + "/alerts/part" + definition, "create " + far + "/alerts/part --until 1m" + definition,
-				"create " + far + "/dashboards/m model formulas=x=1", "create " + far + "/alerts/w maintenance paths=/** at=02:00 duration=1h",
-				"create " + far + "/routes/r route channel=/channels/c", "set " + far + "/alerts/hot:when value>1", "alerts test " + far + "/alerts/hot --since 1h",
-			} {
-				if err := as("part", command); err == nil || !strings.Contains(err.Error(), "upgrade the nodes") {
+				if out, err := part(command); outdated && !strings.Contains(out, "upgrade that node") || !outdated && err != nil {
 					t.Errorf("%s: %v", command, err)
 				}
 			}
 			site.await(`^value>80 `, "get", "/alerts/hot:when")
 		})
+	}
+}
+
+// TestConfinedUsersGainNothingBehindThePreviousRelease has a site that ignores restrictions behind a relay
+// of the previous release, which alone can tell it. BANYAN_PREVIOUS names that release.
+func TestConfinedUsersGainNothingBehindThePreviousRelease(t *testing.T) {
+	needs.Time(t)
+	release, current := versions(t)
+	dir := os.Getenv("BANYAN_PREVIOUS")
+	if dir == "" || !release.predates040(t) || !release.has(t, "alerts") {
+		t.Log("this is for releases that have definitions and ignore restrictions")
+		return
+	}
+	const far = "/north/sites/site"
+	relay, site := newPair(t, releaseIn(dir), release)
+	top := newNode(t, current, "top")
+	relay.cli("join", top.cli("invite", "north", "--as", "consumer", "--mount", "/north"), "--export", "/**", "--right", "configure")
+	site.cli("create", "/alerts/hot", "alert", "watch=/devices/pump:seed", "when=value > 80", "message=the pump is hot")
+	top.await("the pump is hot", "alerts")
+
+	part := top.addUser("part", far+"/devices/vault/**=none", far+"/**=configure")
+	for _, command := range []string{
+		"create " + far + "/dashboards/m model formulas=x=1", "set " + far + "/alerts/hot:when false", "alerts test " + far + "/alerts/hot --since 1h",
+	} {
+		if out, _ := part(command); !strings.Contains(out, "upgrade the nodes") {
+			t.Errorf("%s gives: %s", command, out)
+		}
 	}
 }

@@ -137,7 +137,7 @@ func (v *Provider) Follow(stream linkv1.LinkService_FollowServer) error {
 
 // Meet returns the provider's epoch.
 func (v *Provider) Meet(_ context.Context, q *linkv1.MeetRequest) (*linkv1.MeetResponse, error) {
-	response := &linkv1.MeetResponse{Version: 2, Chain: proto.FromChain(v.peer.chain())}
+	response := &linkv1.MeetResponse{Version: 2, Release: "99.0.0", Chain: proto.FromChain(v.peer.chain())}
 	if v.bomb.meet != nil && q.GetRefused() == nil {
 		v.bomb.meet(response)
 	}

@@ -87,7 +87,7 @@ type LinkServiceClient interface {
 	// doubt.
 	Look(context.Context, *linkv1.ExecuteRequest) (*linkv1.ExecuteResponse, error)
 	// Exchanges epochs on each new connection, before any session, to detect two nodes with the same
-	// ID. A peer too old to support it is accepted without this check.
+	// ID.
 	Meet(context.Context, *linkv1.MeetRequest) (*linkv1.MeetResponse, error)
 	// Returns the access decisions of this node and those behind it, without performing the action.
 	// Each node adds its own decision and forwards the question.
@@ -359,7 +359,7 @@ type LinkServiceHandler interface {
 	// doubt.
 	Look(context.Context, *linkv1.ExecuteRequest) (*linkv1.ExecuteResponse, error)
 	// Exchanges epochs on each new connection, before any session, to detect two nodes with the same
-	// ID. A peer too old to support it is accepted without this check.
+	// ID.
 	Meet(context.Context, *linkv1.MeetRequest) (*linkv1.MeetResponse, error)
 	// Returns the access decisions of this node and those behind it, without performing the action.
 	// Each node adds its own decision and forwards the question.

@@ -19,7 +19,7 @@ func newLinks(c *cli.Invocation) *cobra.Command {
 		{Head: "PEER", Name: "peer_name"}, {Head: "ROLE", Name: "role"}, {Head: "DIALS", Name: "dials"}, {Head: "STATE", Name: "state"},
 		{Head: "SINCE", Name: "since", Text: cli.Since}, {Head: "LAG", Name: "lag", Text: cli.Lag},
 		{Head: "IN", Name: "bytes_in", Text: cli.Size}, {Head: "OUT", Name: "bytes_out", Text: cli.Size}, {Head: "PER DAY", Name: "bytes_per_day", Text: cli.Size},
-		{Head: "ADDRESS", Name: "address"}, {Head: "TRANSPORT", Name: "transport"},
+		{Head: "ADDRESS", Name: "address"}, {Head: "TRANSPORT", Name: "transport"}, {Head: "RELEASE", Name: "peer_release"},
 		{Head: "REHEARSAL", Name: "rehearsal"}, {Head: "DETAIL", Name: "detail"},
 	}}
 	cmd := list.Command(c, "links", "List links to other nodes",
@@ -27,7 +27,8 @@ func newLinks(c *cli.Invocation) *cobra.Command {
 exports its own. DIALS says whether this node opens the connections. LAG is the heartbeat
 round-trip time. IN and OUT are today's traffic (UTC), including TLS overhead; PER DAY
 projects the last hour's traffic over a day. TRANSPORT is direct, or websocket if
-something on the way ends TLS. REHEARSAL shows any fault injection in progress.
+something on the way ends TLS. RELEASE is the peer's. REHEARSAL shows any fault injection
+in progress.
 
 To save traffic on a metered link, raise the mount's interval and the link's heartbeat
 interval (beat).`,

@@ -30,6 +30,7 @@
   const CAPTIONS = new Map([
     ['lag', 'Round trip'],
     ['skew', 'Clock offset'],
+    ['peer_release', 'Release'],
     ['bytes_per_day', 'Traffic a day'],
     ['when', 'Condition'],
   ]);

@@ -144,7 +144,7 @@ const ALL = {
       folder: '/links',
       noun: 'link',
       icon: 'link',
-      columns: ['state', 'since', 'role', 'transport', 'lag', 'skew', 'bytes_per_day', 'detail'],
+      columns: ['state', 'since', 'role', 'peer_release', 'transport', 'lag', 'skew', 'bytes_per_day', 'detail'],
       empty: 'Add a probe to make one.',
     },
     'view',

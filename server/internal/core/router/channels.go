@@ -121,3 +121,24 @@ func (r *Router) explainNewChannel(ctx context.Context, who access.Principal, fo
 	}
 	return hops
 }
+
+// tenantAbove returns the nearest mounted tenant above a path.
+func (r *Router) tenantAbove(path model.Path) (model.Path, bool) {
+	for at := path.Parent(); !at.IsRoot(); at = at.Parent() {
+		if c, there := r.tree.Lookup(at); there && !controller.Own(&c) && c.Schema.Kind == isolation.Kind {
+			return at, true
+		}
+	}
+	return model.Root, false
+}
+
+// asEdits returns a set, a create, a remove or a batch as a list of edits.
+func (q *Request) asEdits() []Edit {
+	switch q.Op {
+	case controller.OpApply:
+		return q.Edits
+	case controller.OpSet:
+		return []Edit{{Op: q.Op, Path: q.Path, Settings: []model.Argument{{Name: q.Name, Value: q.Value}}}}
+	}
+	return []Edit{{Op: q.Op, Path: q.Path, Kind: q.Kind, Settings: q.Arguments}}
+}

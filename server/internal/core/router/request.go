@@ -58,8 +58,6 @@ type Request struct {
 	Owner model.Position
 	// Attempt is the number of earlier sends.
 	Attempt uint32
-	// Restricted means that the request must not reach a node that would ignore the caller's restriction.
-	Restricted bool
 	// Direct marks a request that a user or a peer has just sent, unlike one of a task or a definition.
 	Direct bool
 	// OfNode marks a request that no user has made. It is forwarded without a restriction.

@@ -24,8 +24,6 @@ type Forwarder interface {
 	Mounted(path model.Path) bool
 	// MountPoint returns the mount point at or above a path.
 	MountPoint(path model.Path) (model.Path, bool)
-	// Reach returns the mount points of the node that owns a mounted path.
-	Reach(path model.Path) []model.Path
 	// Forward sends the request on and returns the owner's response. The path is in this node's
 	// tree, and the forwarder adds this node to the principal. The router replaces the paths in
 	// errors with those of the request.
@@ -258,7 +256,6 @@ func (r *Router) forwardAndWait(ctx context.Context, who access.Principal, q *Re
 		return Response{}, errNotForwarded
 	}
 
-	q.Restricted = r.needsRestriction(who, q)
 	var response Response
 	if q.attemptResult != nil {
 		response, err := r.Forward.Forward(ctx, who, *q)

@@ -37,9 +37,6 @@ func RequestWire(q *Request, base model.Path, outward func(model.Value) model.Va
 		request.Operation = &linkv1.ExecuteRequest_Apply{Apply: apply}
 		request.Document = q.Document
 	}
-	if q.Restricted {
-		request.Operation = &linkv1.ExecuteRequest_Restricted{Restricted: &linkv1.ExecuteRequest{Operation: request.Operation}}
-	}
 	request.ProtoReflect().SetUnknown(q.extra)
 	return request, nil
 }
@@ -82,6 +79,7 @@ func ReadRequest(wire *linkv1.ExecuteRequest, root model.Path, inward func(model
 		return q, model.Errorf(model.KindExhausted, "the request has %d bytes that this version does not know, at most %d are forwarded", len(q.extra), maxExtraBytes)
 	}
 
+	// The release before wraps some operations in restricted, which changes nothing here.
 	switch operation := cmp.Or(wire.GetRestricted(), wire).GetOperation().(type) {
 	case *linkv1.ExecuteRequest_Set:
 		q.Op = controller.OpSet

@@ -42,8 +42,7 @@ type stored struct {
 	Rules   []access.Rule   `json:"rules,omitempty"`
 	Account model.ContextID `json:"account,omitzero"`
 	Author  string          `json:"author,omitempty"`
-	// Confined replaces Link if the author must not get the export's rights. A cluster's leader of an
-	// older release then finds no link, and gives the author no rights at all.
+	// Confined is where earlier releases stored Link for some authors. It is only read.
 	Confined string `json:"confined,omitempty"`
 }
 
@@ -90,9 +89,6 @@ func RefuseGiven(p *controller.Proposal) error {
 // Sign records the proposer as the author.
 func Sign(p *controller.Proposal) error {
 	s := storedOf(p.Tree, p.By)
-	if p.By.Confined {
-		s.Link, s.Confined = "", s.Link
-	}
 	p.Settings = append(p.Settings,
 		model.Argument{Name: SettingAuthor, Value: model.String(p.By.Chain.String())},
 		model.Argument{Name: SettingPrincipal, Value: model.String(s.encode())})
@@ -107,7 +103,7 @@ func Parse(text string) (*Author, error) {
 		return nil, err
 	}
 	sum := sha256.Sum256([]byte(text))
-	a := &Author{access.Principal{Chain: s.Chain, Link: cmp.Or(s.Link, s.Confined), Author: s.Author, Confined: s.Confined != ""}, s.Account, hex.EncodeToString(sum[:16])}
+	a := &Author{access.Principal{Chain: s.Chain, Link: cmp.Or(s.Link, s.Confined), Author: s.Author}, s.Account, hex.EncodeToString(sum[:16])}
 	if s.Scope != "" {
 		a.Principal.Scope, err = access.NewScope(s.Scope, s.Rules)
 	}

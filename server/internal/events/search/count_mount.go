@@ -8,6 +8,7 @@ import (
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
+	"banyan/server/internal/events/eventlog"
 )
 
 // count asks the node behind the mount to count, with a shorter timeout than ours. It keeps only
@@ -25,8 +26,7 @@ func (m *Mount) count(ctx context.Context, c *Census) (p CountedPart) {
 	if err == nil && m.widened {
 		counts, err = m.recount(ctx, c)
 	} else if err == nil && !answer.GetExactTerms() && !m.search.Words.IsPlain() {
-		m.wordsOnly = true
-		counts, err = m.recount(ctx, c)
+		err = inexact()
 	} else if err == nil {
 		counts, err = m.visibleCounts(ctx, c, counts)
 	}
@@ -49,4 +49,29 @@ func (m *Mount) count(ctx context.Context, c *Census) (p CountedPart) {
 	m.Nodes = toSearchedNodes(answer.GetNodes())
 	m.More = answer.GetMoreMissing()
 	return p
+}
+
+// recount counts for a peer whose own count cannot be used, for example because terms were
+// withheld from it. It fetches the candidates page by page; Ask keeps those that match. If time
+// runs out it returns an error, and the peer is reported as missing.
+func (m *Mount) recount(ctx context.Context, c *Census) (map[model.EventClass]uint64, error) {
+	var counted Tally
+	for after := (model.EventPlace{}); ; {
+		page := m.Ask(ctx, after, eventlog.MostRead)
+		if page.Err != nil {
+			return nil, page.Err
+		}
+		if (&branch{branchAnswer: branchAnswer{nodes: m.Nodes}}).hasNewlyMissing(page.nodes) {
+			return nil, model.Errorf(model.KindTimeout, "a node behind %s did not answer for all pages", m.Point.Path)
+		}
+		for i := range page.Events {
+			if class, counts := c.classOf(&page.Events[i]); counts {
+				counted.add(class, 1)
+			}
+		}
+		if after = page.through; after.IsZero() {
+			return counted.Counts, nil
+		}
+		clear(m.accepted) // later pages start after this one, so they cannot repeat its events
+	}
 }

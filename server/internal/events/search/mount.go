@@ -21,23 +21,23 @@ import (
 type SearchedHub interface {
 	AskSearch(ctx context.Context, link string, request *linkv1.SearchRequest) (*linkv1.SearchResponse, error)
 	AskCount(ctx context.Context, link string, request *linkv1.CountRequest) (*linkv1.CountResponse, error)
+	Outdated(link string) bool
 }
 
 // Mount is the part of a search that goes through one mount. It covers only what the caller may see
 // below that mount; another mount may show more of the same nodes. It is not safe for concurrent
 // use.
 type Mount struct {
-	Hub       SearchedHub
-	search    *Query
-	Point     router.MountPoint
-	owners    *Owners                          // nodes with contexts below the mount
-	sight     EventSight                       // visibility filter for events below the mount
-	owned     map[model.ContextID]model.NodeID // owner of each context visible below the mount; zero for others
-	accepted  map[eventIdentity]bool           // events already accepted
-	wordsOnly bool                             // the peer's version only searches messages for single words
-	foreign   bool                             // the peer is a tenant's probe, and must not learn the terms
-	widened   bool                             // terms were withheld, so its answers match more than was asked for
-	onlyName  string                           // if set, only events of this name are requested
+	Hub      SearchedHub
+	search   *Query
+	Point    router.MountPoint
+	owners   *Owners                          // nodes with contexts below the mount
+	sight    EventSight                       // visibility filter for events below the mount
+	owned    map[model.ContextID]model.NodeID // owner of each context visible below the mount; zero for others
+	accepted map[eventIdentity]bool           // events already accepted
+	foreign  bool                             // the peer is a tenant's probe, and must not learn the terms
+	widened  bool                             // terms were withheld, so its answers match more than was asked for
+	onlyName string                           // if set, only events of this name are requested
 
 	Outcome linkv1.SearchOutcome                  // how the peer answered
 	Nodes   map[model.NodeID]linkv1.SearchOutcome // how the nodes behind it answered, according to the peer
@@ -57,8 +57,7 @@ func (m *Mount) Ask(ctx context.Context, after model.EventPlace, limit int) (a b
 		return branchAnswer{Err: err}
 	}
 	if request.GetAnywhere() && !answer.GetExactTerms() {
-		m.wordsOnly = true
-		return m.Ask(ctx, after, limit)
+		return branchAnswer{Err: inexact()}
 	}
 	if a.through, a.Err = proto.ToEventPlace(answer.GetThrough()); a.Err != nil {
 		return a
@@ -85,6 +84,12 @@ func (m *Mount) Ask(ctx context.Context, after model.EventPlace, limit int) (a b
 	a.nodes = toSearchedNodes(answer.GetNodes())
 	a.more = answer.GetMoreMissing()
 	return a
+}
+
+// inexact is the error for a peer that has not applied the terms as they were meant. It is reported as
+// missing, since its answer would be wrong.
+func inexact() error {
+	return model.Errorf(model.KindUnsupported, "the node searches only for plain words")
 }
 
 // toSearchedNodes decodes how nodes answered. A node that answered only in part is listed again as
@@ -174,10 +179,7 @@ func (m *Mount) Request() *linkv1.SearchRequest {
 	s, p := m.search, &m.Point
 	q := &linkv1.SearchRequest{
 		Principal: s.Principal, Export: p.Export, Log: linkv1.EventLog(s.Log.Of), Severity: uint32(s.Least), Source: s.Source, Name: cmp.Or(m.onlyName, s.Name), Text: s.Text, Where: s.Where,
-		Called: model.Root.String(), From: int64(s.From), Until: int64(s.Until), Newest: s.Newest, Bytes: uint32(s.share),
-	}
-	if q.Anywhere = s.Words.IsAnywhere(); q.Anywhere && m.wordsOnly {
-		q.Text, q.Anywhere = "", false // the older peer then sends all events, and Mount.accepts filters them here
+		Called: model.Root.String(), From: int64(s.From), Until: int64(s.Until), Newest: s.Newest, Bytes: uint32(s.share), Anywhere: s.Words.IsAnywhere(),
 	}
 	at := s.narrowed(deeper(p.Path, s.Below))
 	below, _ := p.Path.Below(at)
@@ -191,7 +193,32 @@ func (m *Mount) Request() *linkv1.SearchRequest {
 	if m.foreign {
 		m.widened = m.withholdTerms(q)
 	}
+	if m.isRestricted(at) {
+		caller := q.GetPrincipal()
+		q.Principal = &linkv1.Principal{Person: caller.GetPerson(), Node: caller.GetNode(), Relays: caller.GetRelays(), Restricted: true}
+	}
 	return q
+}
+
+// isRestricted reports whether the search below a path must not be sent to an outdated node. A peer
+// that is not outdated may forward it to one, so what counts then is the node that owns the path.
+func (m *Mount) isRestricted(at model.Path) bool {
+	s := m.search
+	if s.Restricted == nil || !s.Restricted(m.Point.Path) {
+		return false
+	}
+	if m.Hub.Outdated(m.Point.Link) {
+		return true
+	}
+
+	searched, exists := s.Node.Tree.Lookup(at)
+	for exists && at != m.Point.Path {
+		if above, there := s.Node.Tree.Lookup(at.Parent()); there && len(above.Route) < len(searched.Route) {
+			return s.Restricted(at)
+		}
+		at = at.Parent()
+	}
+	return true
 }
 
 // deeper returns whichever of two paths is at or below the other.

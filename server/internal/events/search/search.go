@@ -55,9 +55,11 @@ type Query struct {
 	Shows func(*tree.Context) bool // whether the caller may see a context; must not call the tree
 	// Blind hides the targets of references from conditions. Only the caller's own node can decide
 	// whether the caller may see them.
-	Blind   bool
-	Reaches func(model.Path) bool             // false if the caller certainly sees nothing at or below a path
-	Sight   func(below model.Path) EventSight // the caller's filter for events at and below a path
+	Blind bool
+	// Restricted reports whether anything at or below a path is hidden from the caller. If nil, nothing is.
+	Restricted func(model.Path) bool
+	Reaches    func(model.Path) bool             // false if the caller certainly sees nothing at or below a path
+	Sight      func(below model.Path) EventSight // the caller's filter for events at and below a path
 }
 
 // EventSight decides which events a caller asks for and may see. It is not safe for concurrent use.

@@ -278,7 +278,11 @@ func (e *linkExplainer) checkPeerReport() {
 	if e.diagnosis.Config.Role == pki.RoleProvider {
 		when = fmt.Sprintf(", as reported at %s when it connected", Instant(info.At.Std()))
 	}
-	e.report("versions", doctor.OK, "", "%s speaks protocol %d (banyan %s), this node banyan %s; both use %d%s", e.peer, info.Version, orUnknown(info.Software), orUnknown(e.Config.Version), e.diagnosis.Status.Version, when)
+	state, hint := doctor.OK, ""
+	if e.diagnosis.Status.Release.Outdated {
+		state, hint = doctor.Warning, "upgrade "+e.peer+": it is more than one release behind, and takes no requests of restricted users"
+	}
+	e.report("versions", state, hint, "%s runs release %s (banyan %s), this node banyan %s%s", e.peer, orUnknown(e.diagnosis.Status.Release.String()), orUnknown(info.Software), orUnknown(e.Config.Version), when)
 	skew := e.diagnosis.Status.Skew
 	if info.Clock != 0 && e.diagnosis.Config.Role == pki.RoleConsumer {
 		skew = info.Skew

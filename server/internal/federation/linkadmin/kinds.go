@@ -94,7 +94,7 @@ var linkSchema = model.Schema{
 		{Name: links.VariableProblemAt, Type: model.TypeTime, Description: "When the most recent connection error occurred."},
 	}, []model.Variable{links.DetectionVariable}, links.BytesVariables, offsite.KeepVariables, links.LifeVariables, links.RehearsalVariables, []model.Variable{
 		{Name: links.VariableTransport, Type: model.TypeString, Description: "How the link last connected: direct or websocket. The node that dials adds whether it needed small packets."},
-	}, links.CloneVariables),
+	}, links.CloneVariables, links.ReleaseVariables),
 	Functions: slices.Concat([]model.Function{{
 		Name: links.FunctionRevoke, Right: model.RightAdminister, Idempotent: true, Description: "Ends the link permanently and closes its connections at once.",
 	}, enrolment.RecoverFunction, links.ReadmitFunction, enrolment.InviteAgainFunction, explainLinkFunction}, links.RehearsalFunctions, []model.Function{purgeFunction, links.ChooseFunction}),

@@ -28,9 +28,6 @@ func (l *Links) forwardDurable(ctx context.Context, p router.MountPoint, q *rout
 		ask = l.Hub.AskFate
 	}
 	answer, err := ask(ctx, p.Link, request)
-	if refusal := l.tooOld(request, err); refusal != nil {
-		return router.Response{}, refusal
-	}
 	if err != nil {
 		sent := !peering.NotSent(err)
 		return router.Response{Handed: sent, Broken: sent}, err

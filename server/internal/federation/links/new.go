@@ -14,6 +14,7 @@ import (
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/runas"
 	"banyan/tree"
@@ -92,6 +93,8 @@ func (l *Links) Connect(hub peering.HubConfig, hooks Hooks) {
 	hub.Logger = cfg.Log
 	hub.Now = cfg.Now
 	hub.Software = cfg.Version
+	hub.Release = releases.Current.String()
+	hub.Outdated = isOutdated
 	hub.Beat = cfg.Options.Beat
 	hub.Reconnect = cfg.Options.Reconnect
 	hub.Dial = l.dialer()

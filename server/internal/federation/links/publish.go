@@ -55,6 +55,7 @@ func (l *Links) publish(name string, status peering.Status) {
 	maps.Copy(values, l.hooks.Values(&c))
 	maps.Copy(values, l.trafficValues(&c))
 	maps.Copy(values, l.cloneValues(&c, &status))
+	l.addRelease(values, &c, status.Release)
 	addDetail(values, &c, &status)
 	l.PublishValues(&c, values)
 	if RoleOf(&c) != pki.RoleConsumer {

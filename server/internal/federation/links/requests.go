@@ -1,7 +1,6 @@
 package links
 
 import (
-	"cmp"
 	"context"
 
 	"banyan/access"
@@ -60,7 +59,9 @@ func (l *Links) Forward(ctx context.Context, who access.Principal, q router.Requ
 	request.Principal = l.PrincipalOf(who)
 	request.Export = p.Export
 	if !q.OfNode {
-		if request.Principal.Restriction, err = l.Config.Authors.Restrict(who, l.providerOf(p.Link)); err != nil {
+		provider := l.providerOf(p.Link)
+		request.Principal.Restricted = l.isRestricted(who, &q, provider.Mounts)
+		if request.Principal.Restriction, err = l.Config.Authors.Restrict(who, provider); err != nil {
 			return router.Response{}, err
 		}
 	}
@@ -73,7 +74,7 @@ func (l *Links) Forward(ctx context.Context, who access.Principal, q router.Requ
 	}
 	answer, err := l.Hub.Ask(ctx, p.Link, request)
 	if err != nil {
-		return router.Response{}, cmp.Or(l.tooOld(request, err), err)
+		return router.Response{}, err
 	}
 	return l.decodeResponse(&p, answer)
 }
@@ -122,7 +123,6 @@ func (l *Links) serve(ctx context.Context, link string, request *linkv1.ExecuteR
 	if err != nil {
 		return nil, err
 	}
-	who.Confined = request.GetRestricted() != nil
 	inward := func(v model.Value) model.Value {
 		return router.Relocate(v, func(path model.Path) (model.Path, bool) {
 			joined, err := root.Join(path)

@@ -2,7 +2,6 @@ package links
 
 import (
 	"context"
-	"slices"
 
 	"banyan/access"
 	"banyan/model"
@@ -36,32 +35,6 @@ func pointsOf(mounts map[string][]tree.Context) map[string][]access.Mount {
 				points[link] = append(points[link], access.Mount{Path: path, Export: c.SettingNamed(SettingExport).Text()})
 			}
 		}
-	}
-	return points
-}
-
-// Reach returns the mount points of the node that owns a mounted path. Where that is not known, it
-// returns those of the last known node on the way, which contain them.
-func (l *Links) Reach(path model.Path) (points []model.Path) {
-	point, _ := l.PointOf(path)
-	mounts := l.providerOf(point.Link).Mounts
-	hops := l.Hub.Freshness(func(at model.Path) bool {
-		return slices.ContainsFunc(mounts, func(m access.Mount) bool { return m.Path.Contains(at) })
-	})
-
-	var owner model.NodeID
-	for _, hop := range hops { // in the order of their paths, so the deepest is the last
-		if hop.Path.Contains(path) {
-			owner = hop.From.Node
-		}
-	}
-	for _, hop := range hops {
-		if hop.From.Node == owner {
-			points = append(points, hop.Path)
-		}
-	}
-	if len(points) == 0 {
-		return []model.Path{model.Root}
 	}
 	return points
 }

@@ -69,7 +69,8 @@ func (a *API) NewSearch(ctx context.Context, q *apiv1.SearchRequest) (*search.Qu
 		Shows: func(c *tree.Context) bool {
 			return controller.Sees(decider, who, c) || c.Schema.Kind == access.KindAlert && decider.MayMatchBelow(who, c.Path)
 		},
-		Reaches: func(path model.Path) bool { return decider.MayMatchBelow(who, path) },
+		Restricted: func(path model.Path) bool { return !decider.CoversBelow(who, path, model.RightView) },
+		Reaches:    func(path model.Path) bool { return decider.MayMatchBelow(who, path) },
 		Sight: func(below model.Path) search.EventSight {
 			own := *filter
 			own.Seen, own.Below = nil, below

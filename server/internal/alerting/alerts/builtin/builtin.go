@@ -90,6 +90,11 @@ var Definitions = map[string]map[string]model.Value{
 		"watch": model.String("/links/*:clone_problem"), "when": model.String(`value != ""`), "severity": model.String("error"),
 		"message": model.String("several machines have the ID of {name}: {value}"), "close_after": model.Duration(0),
 	},
+	"peer-outdated": {
+		"watch": model.String("/links/*:release_problem"), "when": model.String(`value != ""`), "severity": model.String("warning"),
+		"message": model.String("upgrade {name}: {value}"), "close_after": model.Duration(0),
+		"clear_delay": model.Duration(10 * time.Second), // after a start, the peer's report follows its handshake
+	},
 	DeviceDown: {
 		"watch": model.String("/devices/**:state"), "when": model.String(`device && value in ["no-response", "failed", "misconfigured"]`),
 		"clear": model.String(`!device || value in ["ok", "disabled"]`), "severity": model.String("error"),

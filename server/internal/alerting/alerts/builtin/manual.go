@@ -6,6 +6,7 @@ package builtin
 var RaisedWhen = map[string]string{
 	"link-down":            "A link to a provider is down.",
 	NodeCloned:             "[Several machines](clones.md) have the ID of a linked node, and no administrator has chosen one.",
+	"peer-outdated":        "A linked node is [more than one release behind](federation.md#mixed-versions) this one.",
 	"uplink-down":          "A link to a consumer is down. The alert is listed only on this node.",
 	DeviceDown:             "A device is misconfigured, or its [polls fail](devices.md#one-failed-poll) or get no response, or an MQTT device is [offline](mqtt-availability.md).",
 	BlindLimit:             "A value that a limit or a check watches was good, and [has been bad, gone or silent](blind-limits.md) for longer than is normal for it.",
