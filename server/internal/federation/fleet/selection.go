@@ -20,6 +20,9 @@ type Selection struct {
 	tags  tags.Selector
 }
 
+// AllSites selects every site, including tenants' probes.
+var AllSites = Selection{sites: []model.Pattern{model.Everything, model.MustPattern("/tenants/**")}}
+
 // NewSelection takes patterns that are separated by commas, and a selector of tags.
 func NewSelection(sites, siteTags string) (s Selection, err error) {
 	const sitesHint = "write patterns like /sites/* or /regions/*/sites/*"

@@ -89,6 +89,10 @@ func (s *Service) evaluateOffer(o *offer) (state, detail string) {
 		return stateRefused, fmt.Sprintf("%s is not newer than its downloaded version %s", o.version, o.before.Current)
 	}
 
+	if problem := s.ownStepProblem(o.version); problem != "" {
+		return stateRefused, problem
+	}
+
 	needed := o.program.Unpacked.Size
 	if !s.files.Has(o.program.Gzip) {
 		needed += o.program.Gzip.Size

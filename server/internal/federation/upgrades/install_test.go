@@ -51,8 +51,9 @@ func TestOnlyANewerVersionIsInstalled(t *testing.T) {
 		{"1.1.0~rc1", "", "refused: 1.1.0~rc1 is not newer than its version 1.1.0"},
 		{"1.1.0", "", "upgraded: "},
 		{"1.2.0", "1.3.0", "refused: 1.2.0 is not newer than its downloaded version 1.3.0"},
-		{"1.3.0", "1.3.0", "trial: "}, // repairs a damaged download
-		{"1.10.0", "", "trial: "},
+		{"1.2.0", "1.2.0", "trial: "}, // repairs a damaged download
+		{"1.1.10", "", "trial: "},
+		{"1.10.0", "", "refused: 1.10.0 is more than one release after its version 1.1.0: upgrade it one release at a time"},
 	} {
 		got, trial := installAt(t, c.version, c.downloaded)
 		if got != c.want || (trial != nil) != strings.HasPrefix(c.want, stateTrial) {

@@ -44,6 +44,7 @@ type rollout struct {
 
 	sites   map[string]*site // by the key of their record
 	matched []*site          // at the last listing, in path order
+	visible []fleet.Site     // all sites that the author sees, matched or not
 	listAt  time.Time
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/federation/fleet"
 	"banyan/server/internal/federation/upgrades/rings"
 )
 
@@ -92,6 +93,7 @@ func (s *Service) refreshSites(r *rollout) {
 		return
 	}
 
+	r.visible = s.Fleet.Sites(r.author.Principal, fleet.AllSites)
 	r.matched = nil
 	for _, found := range s.Fleet.Sites(r.author.Principal, r.selection) {
 		key := siteKey(found.Node)

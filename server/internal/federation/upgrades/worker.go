@@ -11,6 +11,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/federation/fleet"
 	"banyan/tree"
 )
 
@@ -26,16 +27,18 @@ const (
 // worker talks to one site, without holding the lock.
 type worker struct {
 	*Service
-	r      *rollout
-	target *site
-	system tree.Context
+	r       *rollout
+	target  *site
+	system  tree.Context
+	refusal string // why the site must not take this step; empty if it may
 }
 
 // reply is a site's answer to an offer.
 type reply struct{ state, detail, platform string }
 
 func (s *Service) startWorker(ctx context.Context, r *rollout, target *site, workers *sync.WaitGroup, job func(*worker, context.Context) (reply, error)) {
-	w := &worker{s, r, target, target.System}
+	versionOf := func(site *fleet.Site) string { return s.Fleet.VersionOf(r.author.Principal, site) }
+	w := &worker{s, r, target, target.System, s.stepProblem(r.manifest.Version, &target.Site, r.visible, versionOf)}
 	ctx, cancel := context.WithCancel(ctx)
 	target.cancel = cancel
 	workers.Go(func() {
@@ -53,7 +56,12 @@ func (w *worker) ask(ctx context.Context) (reply, error) {
 	if w.system.Schema.FunctionIndex(functionCheck) < 0 {
 		return reply{state: stateRefused, detail: "its version has no upgrades through links, or its export hides the functions of /system"}, nil
 	}
-	return w.offer(ctx, functionCheck)
+
+	got, err := w.offer(ctx, functionCheck)
+	if got.state == stateReady && w.refusal != "" {
+		got.state, got.detail = stateRefused, w.refusal
+	}
+	return got, err
 }
 
 func (w *worker) offer(ctx context.Context, function string) (reply, error) {
