@@ -2,7 +2,6 @@ package access
 
 import (
 	"fmt"
-	"strings"
 
 	"banyan/model"
 )
@@ -54,8 +53,7 @@ func (d Decision) Explain() string {
 	return verdict + " by " + d.Node + d.reason()
 }
 
-// reason returns the part of Explain after the node's name. Do not reword it: older releases
-// choose a hint by matching this text. Users see it through model.ErrorCode.Plain.
+// reason returns the part of Explain after the node's name. Users see it through model.ErrorCode.Plain.
 func (d Decision) reason() string {
 	if d.Restricted && d.Cause <= CauseGrant {
 		return ", with the rights that " + d.Neighbour + " passed on" + d.compared(d.Person.String())
@@ -136,11 +134,6 @@ func (d Decision) compared(who string) string {
 		return fmt.Sprintf(": %s has %s", who, d.Has)
 	}
 	return fmt.Sprintf(": %s has %s, %s is needed", who, d.Has, d.Need)
-}
-
-// AsksLinkForAdminister reports whether a denial's text says that an export grants less than administer.
-func AsksLinkForAdminister(text string) bool {
-	return strings.Contains(text, ", export ") && strings.HasSuffix(text, ", administer is needed")
 }
 
 // Err returns nil if the request is allowed, NotFound if the entity is hidden from the caller, and

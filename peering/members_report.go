@@ -11,7 +11,7 @@ import (
 // Uptake reports how a peer that dials this node has adopted the addresses that this node announces.
 type Uptake struct {
 	Software string // the peer's version
-	// Reports is false for older releases, which send none of the following fields.
+	// Reports is false if the peer has sent none of the following fields.
 	Reports bool
 	Follows bool     // it accepts announced addresses
 	Known   []string // the announced addresses that it would dial after a restart

@@ -7,7 +7,6 @@ import (
 	"banyan/follow"
 	"banyan/model"
 	"banyan/proto"
-	"banyan/proto/linkv1"
 	"banyan/proto/modelv1"
 	"banyan/tree"
 

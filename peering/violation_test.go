@@ -2,7 +2,6 @@ package peering
 
 import (
 	"context"
-	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"

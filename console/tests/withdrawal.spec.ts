@@ -34,7 +34,6 @@ test('narrow an export, and purge what it no longer has', async ({ browser }, { 
   await page.getByLabel('Paths', { exact: true }).fill('/devices,/devices/pump/**');
   await button(page, 'Save').click();
   await expect(dialog).toContainText('hq and the nodes above it will lose 1 context (/devices/vault)');
-  await expect(dialog).toContainText('0.4.0 deletes');
   await page.screenshot({ path: `${outputDir}/narrow.png` });
   expect(await net.at('kiel', 'get', '/exports/hq:paths')).not.toContain('pump');
   await submit(page, 'Save');

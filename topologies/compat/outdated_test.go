@@ -9,7 +9,9 @@ import (
 )
 
 // isPrevious reports whether a release is the one before this checkout, with which everything must work.
-func (v version) isPrevious(t *testing.T, current version) bool { return current.minor(t)-v.minor(t) <= 1 }
+func (v version) isPrevious(t *testing.T, current version) bool {
+	return current.minor(t)-v.minor(t) <= 1
+}
 
 // shownAs returns what a link shows of a release that tools/build-release has built, which has no version
 // number, and whether it is then outdated.

@@ -10,7 +10,7 @@ export const DAYS = 'days_until_full';
 /** The days until each disk is full, by path. Only addresses of a disk's usage with a current forecast count. */
 export async function loadForecasts(addresses: string[], signal: AbortSignal): Promise<Map<string, number>> {
   const paths = addresses.map(splitAddress).flatMap(([path, name]) => (name === USED ? [path] : []));
-  // A missing forecast is no error for a chart: the context may not be a disk, or its node may be too old.
+  // A missing forecast is no error for a chart: the context may not be a disk.
   const read = (path: string) =>
     api('GET', '/values/{address}', { at: `${path}:${DAYS}`, signal }).catch(() => undefined);
   const readings = await Promise.all(paths.map(read));

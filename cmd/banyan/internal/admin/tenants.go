@@ -118,7 +118,7 @@ NAME.admin, whose password is printed once, on standard output. If nodes are mou
 		if flags.Changed("worker") {
 			settings["worker"] = worker
 		}
-		if reserve { // only if set: earlier versions do not know the setting
+		if reserve {
 			settings["reserve_worker"] = "true"
 		}
 		if _, err := cli.Ask(ctx, client, "create", model.Address{Path: tenant}, client.Trees.Create, &apiv1.CreateRequest{

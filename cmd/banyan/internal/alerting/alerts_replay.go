@@ -163,7 +163,7 @@ func testMatches(ctx context.Context, c *cli.Invocation, client *cli.Client, pat
 			all.Rows = append(all.Rows, structpb.NewListValue(&structpb.ListValue{Values: cells}))
 		}
 
-		state := cmp.Or(textOf(answer, "state"), "partial") // an older release does not say whether it has all history
+		state := textOf(answer, "state")
 		states[state]++
 		if state != "complete" {
 			c.Note("%s: %s", path, cli.Clean(state))

@@ -132,9 +132,6 @@ func alertSummary(ctx context.Context, c *cli.Invocation, what string, q *apiv1.
 			all.Truncated, all.From = true, page.GetFrom()
 		}
 	}
-	if all.GetSummary() == nil {
-		return nil, &model.Error{Kind: model.KindUnsupported, Detail: "the node is too old to summarize alerts", Remedy: "upgrade it, or use `banyan alerts stats`"}
-	}
 	noteAlertCoverage(c, all)
 	return all, nil
 }

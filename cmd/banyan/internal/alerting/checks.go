@@ -169,7 +169,7 @@ func checkNodes(ctx context.Context, c *cli.Invocation, client *cli.Client, path
 		nodes = append(nodes, owner)
 	}
 	if len(nodes) == 0 {
-		return nil, &model.Error{Kind: model.KindNotFound, Detail: "no node shows you its checks", Remedy: "the node must be newer than " + lastWithoutChecks + ", and you need the right view on its /checks, or related for the devices, in your rule and in each export on the way"}
+		return nil, &model.Error{Kind: model.KindNotFound, Detail: "no node shows you its checks", Remedy: "you need the right view on its /checks, or related for the devices, in your rule and in each export on the way"}
 	}
 	slices.SortFunc(nodes, func(a, b checkNode) int { return a.checks.Parent().Compare(b.checks.Parent()) })
 	return nodes, nil

@@ -74,12 +74,12 @@ func startDrill(ctx context.Context, c *cli.Invocation, client *cli.Client, path
 	}
 
 	given := cli.Texts("for", length.String())
-	if cutOff { // older nodes do not know it
+	if cutOff {
 		given["cut_off"] = "true"
 	}
 	answer, err := nodes[0].call(ctx, client, "drill", given)
 	if model.KindOf(err) == model.KindNotFound {
-		return "", &model.Error{Kind: model.KindUnsupported, Detail: "the device's node offers no drills", Remedy: "upgrade it, and let it export the functions of its /checks"}
+		return "", &model.Error{Kind: model.KindUnsupported, Detail: "the device's node offers no drills", Remedy: "let it export the functions of its /checks"}
 	}
 	if warning := cli.Result(answer, "warning"); warning != "" {
 		c.Note("Warning: %s.", cli.Clean(warning))

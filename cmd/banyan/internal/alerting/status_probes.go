@@ -10,7 +10,7 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// countWaitingProbes returns 0 for an older node, or for a user who may not approve probes. It asks
+// countWaitingProbes returns 0 for a user who may not approve probes. It asks
 // for that right first, because a refused call would be audited.
 func countWaitingProbes(ctx context.Context, client *cli.Client) int {
 	who, err := client.Session.Who(client.Prove(ctx), &apiv1.WhoRequest{Address: "/links:approve"})

@@ -14,7 +14,7 @@ type diskWrites struct {
 	PerDay *int64 `json:"disk_written_per_day,omitempty"`
 }
 
-// fetchDiskWrites returns nothing for an older node, or for a user who may not read /system.
+// fetchDiskWrites returns nothing for a user who may not read /system.
 func fetchDiskWrites(ctx context.Context, client *cli.Client) diskWrites {
 	read := func(address string) *int64 {
 		reading, err := client.Trees.Get(client.Prove(ctx), &apiv1.GetRequest{Address: address})

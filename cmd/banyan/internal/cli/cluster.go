@@ -34,7 +34,7 @@ type MemberJSON struct {
 	State   string `json:"state"`
 	Problem string `json:"problem,omitempty"`
 	Hint    string `json:"hint,omitempty"`
-	// These are empty with --dir, and from an older leader.
+	// These are empty with --dir.
 	HistoryBehind string `json:"history_behind,omitempty"`
 	HistoryState  string `json:"history_state,omitempty"`
 	// Unreachable are the running members that this one cannot connect to.

@@ -20,7 +20,7 @@ func (c *Invocation) ReportCommand(wire command.Wire, confirm bool) error {
 	case report.Outcome == "" && confirm:
 		return &model.Error{
 			Kind: model.KindUnknownFate, Detail: "the request has run, but nothing has confirmed it",
-			Remedy: "--confirm needs a command to equipment, and nodes later than " + lastWithoutOutcomes,
+			Remedy: "--confirm needs a command to equipment",
 		}
 	case report.Outcome == "":
 		return nil

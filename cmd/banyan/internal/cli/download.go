@@ -114,7 +114,6 @@ func decodeHTTPError(op string, answer *http.Response) error {
 		e.Kind = model.KindDenied
 	case http.StatusNotFound:
 		e.Kind = model.KindUnsupported
-		e.Remedy = "the node's version may be too old for this"
 	}
 	if json.Unmarshal(raw, &p) == nil && p.Detail != "" {
 		e.Detail, e.Remedy = p.Detail, p.Remedy

@@ -148,7 +148,7 @@ func ErrorText(err error) string {
 }
 
 // lacksRight reports whether a denial is about too low a right, which `banyan explain right` can
-// explain. One without a code, as older nodes send it, is recognised by its wording.
+// explain. One without a code is recognised by its wording.
 func lacksRight(e *model.Error) bool {
 	switch e.Code {
 	case model.CodeRule, model.CodeNoRule, model.CodeScope, model.CodeExport, model.CodeNoExport:

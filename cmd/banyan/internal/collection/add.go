@@ -140,7 +140,7 @@ func (f *addFlags) propose(ctx context.Context, c *cli.Invocation, client *cli.C
 	given := cli.Named{Texts: cli.Texts("address", address, "kind", f.kind), Values: map[string]*structpb.Value{"hints": table}}
 	answer, err := client.Call(ctx, model.Address{Path: folder, Name: "propose"}, given)
 	if model.KindOf(err) == model.KindNotFound {
-		return nil, fmt.Errorf("%w (--at must be the folder devices of a node, where you may create devices; for a tenant or an older node, use `banyan create`)", err)
+		return nil, fmt.Errorf("%w (--at must be the folder devices of a node, where you may create devices; for a tenant, use `banyan create`)", err)
 	}
 	if err != nil {
 		return nil, err

@@ -10,7 +10,7 @@ import (
 )
 
 // warnOfRoute prints what is wrong with a route that has just been saved. It prints nothing if the
-// path is not a route, or if the owner's version is too old to check it.
+// path is not a route.
 func warnOfRoute(ctx context.Context, c *cli.Invocation, client *cli.Client, path model.Path) {
 	if !strings.Contains(path.String(), "/routes/") {
 		return

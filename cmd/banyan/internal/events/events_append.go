@@ -91,14 +91,6 @@ func appendEvents(ctx context.Context, client *cli.Client, request *apiv1.Append
 	return cli.Ask(ctx, client, "events append", model.Address{Path: parsed}, client.Events.Append, &apiv1.AppendRequest{Path: request.GetPath(), Log: request.GetLog(), Events: events})
 }
 
-// storedCount is how many of the sent events were stored. An older node reports only whether any was.
-func storedCount(answer *apiv1.AppendResponse, sent int) int {
-	if answer.GetPosition() != "" && answer.GetKept() == 0 {
-		return sent
-	}
-	return int(answer.GetKept())
-}
-
 // maxAppendLines is the maximum number of lines in one request.
 const maxAppendLines = 1000
 
@@ -130,7 +122,7 @@ func appendLines(ctx context.Context, c *cli.Invocation, request *apiv1.AppendRe
 				return problem
 			}
 			sent += len(events)
-			stored += storedCount(answer, len(events))
+			stored += int(answer.GetKept())
 		}
 		if err != nil {
 			return fmt.Errorf("reading standard input, after %d lines were stored: %w", stored, err)

@@ -80,7 +80,7 @@ dials the other's addresses. Exports, mounts and data are kept.`,
 			if cmd.Flags().Changed("expires") {
 				given.Texts["expires"] = expires.String()
 			}
-			if secrets { // only if set: earlier versions do not know the parameter
+			if secrets {
 				given.Texts["secrets"] = "true"
 			}
 			if related := cmd.Flags().Lookup("related"); related.Changed {
@@ -227,7 +227,7 @@ The command waits a few seconds for the link to come up, and says why if it does
 			if err := tunnels.Check(cmd, right); err != nil {
 				return err
 			}
-			if secrets { // only if set: earlier versions do not know the parameter
+			if secrets {
 				given.Texts["secrets"] = "true"
 			}
 			if support {

@@ -75,7 +75,7 @@ func callLinksOf(ctx context.Context, c *cli.Invocation, root model.Path, functi
 	switch kind := model.KindOf(err); {
 	case err == nil:
 	case kind == model.KindNotFound:
-		c.Note("--below takes the mount point of a node that exports /links and is newer than %s; `banyan fleet` lists the nodes.", lastWithoutInvitingBelow)
+		c.Note("--below takes the mount point of a node that exports /links; `banyan fleet` lists the nodes.")
 	case kind == model.KindExists:
 		c.Note("To revoke an unused invitation from here, add --below %s.", root)
 	}

@@ -39,7 +39,7 @@ or compare EPOCH with "banyan get /system:epoch" on each. PATH names the link of
 					return printMachines(c, cli.ReadTable(v.GetValue()), v.GetQuality())
 				}
 			}
-			return model.Errorf(model.KindUnsupported, "%s is not a link, or its node is too old to list clones", path)
+			return model.Errorf(model.KindUnsupported, "%s is not a link", path)
 		},
 	}
 }

@@ -31,7 +31,7 @@ func openSession(ctx context.Context, client *cli.Client, device model.Path, tex
 	if model.KindOf(err) == model.KindNotFound {
 		return nil, &model.Error{
 			Kind: model.KindNotFound, Detail: device.String() + " is no device that you may see",
-			Remedy: "`banyan devices` lists them; if it is there, upgrade the node that you are signed in to",
+			Remedy: "`banyan devices` lists them",
 		}
 	}
 	if err != nil {

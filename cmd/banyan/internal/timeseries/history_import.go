@@ -169,8 +169,6 @@ func dryImport(ctx context.Context, c *cli.Invocation, client *cli.Client, addre
 	total, refusal := sendImport(ctx, client, address, file.Samples, options)
 	if refusal == nil && total.checked {
 		form.importTotal = &total
-	} else if refusal == nil {
-		file.Notes = append(file.Notes, "The node is too old to check retention, disk space and what is stored already.")
 	}
 	if c.JSON && refusal != nil {
 		return refusal
@@ -230,9 +228,6 @@ func sendImport(ctx context.Context, client *cli.Client, address model.Address, 
 		total.Conflicting += done.GetConflicting()
 		total.Replaced += done.GetReplaced()
 		total.checked = done.GetDryRun()
-		if options.replace && total.Conflicting > 0 { // the file has no duplicate times, so the node has ignored Replace
-			return total, model.Errorf(model.KindUnsupported, "the node is too old to replace samples: upgrade it, or delete that range first")
-		}
 	}
 	return total, nil
 }

@@ -12,7 +12,7 @@ export interface Preview {
   warnings: string[];
 }
 
-/** An unreachable site cannot answer, and one on an older version lacks the function. */
+/** An unreachable site cannot answer, and an export may hide the function. */
 export const canPreview = (context: Context) => !context.stale && context.functions.some((f) => f.name === 'preview');
 
 export async function preview(path: string, texts: Record<string, string>, signal?: AbortSignal): Promise<Preview> {

@@ -64,7 +64,7 @@
 
   const gaps = $derived([
     ...unreachable.map((site) => `${sites.title(site)} cannot be reached.`),
-    ...without.map((site) => `${sites.title(site)} runs an earlier release, or you cannot see its /checks.`),
+    ...without.map((site) => `You cannot see the /checks of ${sites.title(site)}.`),
     ...(listing.value?.failed ?? []).map(
       ({ root, reason }) => `${sites.title(sites.of(root)) || root}: ${capital(reason)}.`,
     ),
@@ -80,7 +80,7 @@
       <Empty
         icon="info"
         title="No checks can be shown"
-        text="The node of this device runs an earlier release, or its export or your rights leave out its /checks."
+        text="The export of this device's node, or your rights, leave out its /checks."
       />
     {:else if checks.length === 0}
       <Empty

@@ -1,6 +1,5 @@
 <!-- Gives one device a delay of its own before it counts as down. -->
 <script lang="ts">
-  import { asProblem } from '../../api/http';
   import { Resource } from '../../api/resource.svelte';
   import { call } from '../../api/tree';
   import { duration, parseDuration } from '../../format/time';
@@ -17,10 +16,7 @@
   let delay = $state('5m');
 
   async function save() {
-    await call(`${node.path}:set`, { texts: { path, check: DEVICE_DOWN, delay } }).catch((error) => {
-      const isUnknown = asProblem(error).message.includes(`no check "${DEVICE_DOWN}"`);
-      throw isUnknown ? new Error('Its node runs an earlier release, which has one delay for all devices') : error;
-    });
+    await call(`${node.path}:set`, { texts: { path, check: DEVICE_DOWN, delay } });
     toast(delay === 'default' ? `${name} has no delay of its own` : `${name} gets ${duration(parseDuration(delay))}`);
     close();
   }

@@ -10,7 +10,7 @@
   import { toast } from '../../state/overlays.svelte';
   import Dialog from '../../ui/Dialog.svelte';
   import { subjectOf } from '../alerts/names';
-  import { assertCanLeaveOut, leaveOut, type Definition } from './definition';
+  import { leaveOut, type Definition } from './definition';
 
   let { alert, definition, close }: { alert: Alert; definition: Definition; close: () => void } = $props();
 
@@ -43,7 +43,6 @@
 
   /** The copy comes first, so that the variable is never unwatched. */
   async function saveCopy(texts: Record<string, string>) {
-    assertCanLeaveOut(definition);
     const replaced = [...NOT_COPIED, 'warning_at', 'critical_at', 'delay'];
     const kept = context.settings.filter((s) => !replaced.includes(s.name) && s.value !== null);
     const values = { ...Object.fromEntries(kept.map((s) => [s.name, s.value])), watch: `${subject}:${alert.variable}` };

@@ -20,14 +20,8 @@ export async function definitionOf(alert: Alert, root: string): Promise<Definiti
   return { context, text, subject, shared: text('watch').trim() !== `${subject}:${alert.variable}` };
 }
 
-export function assertCanLeaveOut({ context, shared }: Definition): void {
-  if (shared && !context.settings.some((setting) => setting.name === 'except'))
-    throw new Error('Its node runs an earlier release, whose definitions cannot leave one variable out');
-}
-
 /** Makes a definition stop watching the subject's variable. */
 export function leaveOut(definition: Definition, variable = '') {
-  assertCanLeaveOut(definition);
   const { context, text, subject, shared } = definition;
   const except = [...items(text('except')), `${subject}:${variable}`].join(', ');
   return change(context.path, context.revision, { settings: shared ? { except } : { enabled: false } });

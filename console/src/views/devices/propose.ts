@@ -32,7 +32,7 @@ export async function propose(site: string, address: string, hints: Record<strin
   const answer = await call(`${join(site, 'devices')}:propose`, { values }).catch((error) => {
     if (asProblem(error).kind !== 'not-found') throw error;
     throw new Problem({
-      detail: 'That node cannot try an address for you: it runs an older release, or you may not add devices there.',
+      detail: 'That node cannot try an address for you: you may not add devices there.',
       remedy: 'Choose a kind instead.',
     });
   });
@@ -65,8 +65,7 @@ export async function scan(site: string, addresses: string, hints: Record<string
   const answer = await call(`${join(site, 'devices')}:scan`, { values }).catch((error) => {
     if (asProblem(error).kind !== 'not-found') throw error;
     throw new Problem({
-      detail: 'Nothing was scanned: that node runs an older release, or you may not add devices there.',
-      remedy: 'Upgrade it, or choose “BACnet or one kind…”, which older releases can do.',
+      detail: 'Nothing was scanned: you may not add devices there.',
     });
   });
 

@@ -41,9 +41,6 @@
 
   const chosen = $derived(searched.filter((site) => !obstacleAt(site) && !unticked.has(site.path)));
 
-  const reasonOf = (refusal: string) =>
-    refusal.includes('no "text"') ? 'It runs an earlier release, whose alerts cannot look for words.' : refusal;
-
   async function save() {
     refusals.clear();
     await eachNode(chosen, async (site) => {
@@ -51,7 +48,7 @@
       const input = { values: { ...definitionOf(filter, site.path), severity }, texts: { clear_after: quiet } };
       await create(join(folderAt(site), name), 'alert', label, input).then(
         () => added.add(site.path),
-        (error) => refusals.set(site.path, reasonOf(asProblem(error).message)),
+        (error) => refusals.set(site.path, asProblem(error).message),
       );
     });
     if (refusals.size) throw new Error(`It was not added at ${plural(refusals.size, 'node')}`);

@@ -26,7 +26,7 @@
       .slice(0, 1000),
   );
 
-  // Older nodes lack this variable, and one missing address would end the whole watch. It changes hourly.
+  // This variable changes hourly, and if it were missing at one node, that would end the whole watch.
   const WRITTEN = 'disk_written_per_day';
   const systems = $derived(visible.value?.children.flatMap((c) => (c.kind === 'node' ? [c.path] : [])).join(' '));
   const written = new Resource((signal) => readExisting(systems ? systems.split(' ') : [], WRITTEN, signal), 300_000);

@@ -76,10 +76,6 @@ func (s *Service) connect(ctx context.Context, t *session, who access.Principal,
 
 	answer, err := s.Router.PassOn(ctx, who, t.path, tunnel.FunctionOpen,
 		named("port", model.Int64(int64(t.port))), named("for", model.Duration(t.length)), named("reason", model.String(t.reason)))
-	if model.KindOf(err) == model.KindNotFound { // the next node exports the device, so it must lack the function
-		next := device.Route[0].Name
-		return nil, &model.Error{Kind: model.KindUnsupported, Node: next, Detail: "the release of " + next + " has no tunnels", Remedy: "upgrade " + next}
-	}
 	if err != nil {
 		return nil, err
 	}

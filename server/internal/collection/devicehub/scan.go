@@ -96,7 +96,7 @@ func (h *Hub) newScanner(ctx context.Context, arguments []model.Argument, by acc
 	sample := parsedAddress{Endpoint: devices.Endpoint{Host: "localhost"}} // it is only validated
 	for _, c := range s.candidates(sample) {
 		_, err := h.authorizeTest(ctx, c.kind, s.withHints(c, c.trialSettings(sample)), by)
-		if model.KindOf(err) == model.KindNotFound { // as opposed to an older node, which lacks the function
+		if model.KindOf(err) == model.KindNotFound { // callers take that for a missing function
 			return nil, model.Errorf(model.KindDenied, "a scan needs the right to create devices directly in /devices")
 		}
 		if err != nil {

@@ -47,8 +47,7 @@ func (r *Router) mayCreateChannel(who access.Principal, q *Request) error {
 
 // explainChannelRefusal makes an owner's refusal of a new channel more specific. The owner knows
 // only that some export on the route does not allow it, while each relay can name its own export.
-// The first one on the route is named, as in Explain. An older owner instead demands a right that
-// no link carries; that error is reworded.
+// The first one on the route is named, as in Explain.
 func (r *Router) explainChannelRefusal(who access.Principal, q *Request, err error) error {
 	refusal, is := errors.AsType[*model.Error](err)
 	edits := q.asEdits()
@@ -60,13 +59,6 @@ func (r *Router) explainChannelRefusal(who access.Principal, q *Request, err err
 		return err
 	}
 
-	if access.AsksLinkForAdminister(refusal.Detail) {
-		reworded := *refusal
-		reworded.Code, reworded.Subject = model.CodeLocalOnly, ""
-		reworded.Detail = "the release of " + refusal.Node + " takes no channels over a link"
-		reworded.Remedy = "upgrade " + refusal.Node + ", or create the channel there"
-		return &reworded
-	}
 	if refusal.Code != access.CodeChannel {
 		return err
 	}
@@ -112,12 +104,6 @@ func (r *Router) explainNewChannel(ctx context.Context, who access.Principal, fo
 	hops := []ExplainedHop{r.hopOf(who, &decision)}
 	if c, there := r.tree.Lookup(folder); there && !controller.Own(&c) {
 		hops = append(hops, r.explainer.Explain(ctx, who, model.Address{Path: folder}, model.RightAdminister, c.Route)...)
-	}
-	for i := range hops {
-		if h := &hops[i]; access.AsksLinkForAdminister(h.Text) {
-			h.Code, h.Subject = access.CodeChannel, ""
-			h.Text = "denied by " + h.Node + ": its release allows no channels over a link, so it must be upgraded"
-		}
 	}
 	return hops
 }

@@ -96,12 +96,3 @@ func confirmRows(row store.Audit, wire *modelv1.CommandReport) []store.Change {
 	row.Outcome = audit.Text(strings.TrimSuffix(string(report.Outcome)+": "+strings.Join(details, "; "), ": "))
 	return audit.AuditChanges(row)
 }
-
-// UnreportedCommand returns the report of a write whose owner is too old to send one, and nil for a
-// setting.
-func UnreportedCommand(e *Entry) *modelv1.CommandReport {
-	if e.sort != model.EntryVariable {
-		return nil
-	}
-	return reportWire(command.Report{Outcome: command.Unknown, Reason: "it was sent, but its node runs a version that does not check commands"})
-}

@@ -43,7 +43,7 @@ type ExplainedHop struct {
 	Origin  string // the user, role or scope that has the rule
 	Has     model.Right
 	Need    model.Right
-	Text    string // in the released wording, which older peers match
+	Text    string
 	Code    model.ErrorCode
 	Subject string
 }

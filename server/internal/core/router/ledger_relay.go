@@ -104,8 +104,6 @@ func (l *requestQueue) relayResponse(attempt *attemptResult, r Response, look bo
 	r.Fate, r.Owner = attempt.fate, attempt.owner
 	switch {
 	case r.Fate != model.FateNone || attempt.err == nil:
-	case attempt.broken && look && model.KindOf(attempt.err) == model.KindUnsupported:
-		r.Old = true
 	case !attempt.leftNode && isPermanent(attempt.err):
 	case !attempt.leftNode || look:
 		r.Fate = model.FatePending

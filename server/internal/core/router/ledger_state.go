@@ -16,7 +16,6 @@ type sendState struct {
 	doubt           bool           // an earlier send may have taken effect
 	owner           model.Position // the owner's latest revision when it last reported the request as not done
 	attempts        uint32         // number of sends
-	old             bool           // an older node on the path has no lookups, so the owner deduplicates by ID alone
 	doubtBeforeSend bool           // the value of doubt before the current send
 }
 
@@ -52,9 +51,6 @@ func (c sendState) afterLookup(attempt *attemptResult) (sendState, nextAction) {
 	case attempt.fate == model.FatePending && !attempt.owner.IsZero():
 		c.owner, c.doubt = attempt.owner, false
 		return c, actionSend
-	case attempt.broken && model.KindOf(attempt.err) == model.KindUnsupported:
-		c.old = true
-		return c, actionSend
 	case attempt.fate == model.FateNone && isPermanent(attempt.err):
 		return c.afterRefusal()
 	}
@@ -85,7 +81,7 @@ func (c sendState) afterSend(attempt *attemptResult) (sendState, nextAction) {
 		c.fate = model.FateStarted
 		return c, actionWait
 	case attempt.fate == model.FateNone && attempt.err == nil:
-		return c.end(model.FateDone) // an older node reports no outcome
+		return c.end(model.FateDone) // it has succeeded, though no fate was reported
 	case attempt.fate == model.FateNone && isPermanent(attempt.err):
 		c.doubt = c.doubtBeforeSend
 		return c.afterRefusal()

@@ -16,7 +16,6 @@ type courseWorld struct {
 	kept    []ownerState // states that the owner may be put back to
 	effects int
 	disk    sendState
-	old     bool
 	refuse  bool // a node on the way refuses from now on
 	denies  bool // the owner does not want it
 	broke   bool // the owner was put back to a state between saying that it is not done and doing it: nobody can notice that
@@ -72,7 +71,7 @@ func (w *courseWorld) atOwner(owner model.Position, look bool) *attemptResult {
 		return &attemptResult{fate: model.FateUnknown, leftNode: true}
 	case !owner.IsZero() && !w.holds(owner):
 		return &attemptResult{fate: model.FateUnknown, leftNode: true}
-	case look || !w.old && owner.Epoch.Random != w.owner.epoch:
+	case look || owner.Epoch.Random != w.owner.epoch:
 		return &attemptResult{fate: model.FatePending, owner: w.position(), leftNode: true}
 	case w.denies:
 		return &attemptResult{fate: model.FateFailed, err: model.Errorf(model.KindDenied, "no"), leftNode: true}
@@ -108,16 +107,7 @@ func (w *courseWorld) over(owner model.Position, look bool) *attemptResult {
 	if w.refuse {
 		return &attemptResult{leftNode: true, err: model.Errorf(model.KindDenied, "denied on the way")}
 	}
-	if w.old && look {
-		return &attemptResult{leftNode: true, broken: true, err: model.Errorf(model.KindUnsupported, "unknown method")}
-	}
 	answer := w.atOwner(owner, look)
-	if w.old {
-		answer.fate = model.FateNone // an earlier version tells none
-		if w.owner.started && !w.owner.done && answer.err == nil {
-			answer.err = unknownFate()
-		}
-	}
 	if w.random.IntN(5) == 0 {
 		return lost()
 	}
@@ -133,7 +123,7 @@ func (w *courseWorld) disturb(now sendState) sendState {
 		w.kept = append(w.kept, w.owner.clone())
 		w.owner.revision++ // something else is committed after it
 	case 2:
-		if len(w.kept) > 0 && w.random.IntN(3) == 0 && !w.old {
+		if len(w.kept) > 0 && w.random.IntN(3) == 0 {
 			back := w.kept[w.random.IntN(len(w.kept))].clone()
 			w.broke = w.broke || w.effects > 0 && !back.started && back.revision >= now.owner.Number
 			w.owner = back
@@ -154,7 +144,7 @@ func TestCourses(t *testing.T) {
 	fates := map[model.Fate]int{}
 	for walk := range 20_000 {
 		random := rand.New(rand.NewPCG(seed, uint64(walk)))
-		w := &courseWorld{random: random, old: random.IntN(6) == 0, denies: random.IntN(6) == 0, owner: ownerState{begins: map[uint64]uint64{}}}
+		w := &courseWorld{random: random, denies: random.IntN(6) == 0, owner: ownerState{begins: map[uint64]uint64{}}}
 		w.restart()
 		c := sendState{fate: model.FatePending}
 		w.disk = c

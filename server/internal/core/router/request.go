@@ -141,7 +141,6 @@ type Response struct {
 
 	Handed bool // the request left this node
 	Broken bool // it left this node, and the connection failed before a response
-	Old    bool // a node on the path is too old for lookups
 
 	Extra []byte // unknown fields from a newer version, passed back unchanged
 }

@@ -280,7 +280,7 @@ func (r *Router) forwardAndWait(ctx context.Context, who access.Principal, q *Re
 		return Response{}, r.ownerTimeout(err, q)
 	}
 	if err != nil {
-		return Response{}, r.explainChannelRefusal(who, q, r.explainOldRelay(q, err))
+		return Response{}, r.explainChannelRefusal(who, q, err)
 	}
 
 	wait, cancel := context.WithTimeout(ctx, mirrorWait)

@@ -2,9 +2,7 @@ package router
 
 import (
 	"context"
-	"errors"
 	"slices"
-	"strings"
 
 	"banyan/access"
 	"banyan/model"
@@ -126,8 +124,5 @@ func (r *Router) mountedSecrets(ctx context.Context, who access.Principal, point
 	q.Path, q.unaudited = point, true
 
 	response, err := r.forwardAndWait(ctx, who, &q, nil)
-	if refusal, is := errors.AsType[*model.Error](err); is && refusal.Kind == model.KindInvalid && strings.Contains(refusal.Error(), changesNothing) {
-		return nil, &model.Error{Kind: model.KindUnsupported, Node: refusal.Node, Detail: "its version cannot say which secrets are set"}
-	}
 	return SecretsIn(&response, paths), err
 }

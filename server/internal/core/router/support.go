@@ -1,8 +1,6 @@
 package router
 
 import (
-	"errors"
-
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
@@ -33,19 +31,4 @@ func (r *Router) admitSupport(who access.Principal, q *Request) error {
 		return &model.Error{Kind: model.KindDenied, Detail: "a node on the way is too old to pass on the user's rights", Remedy: "upgrade it"}
 	}
 	return nil
-}
-
-// explainOldRelay rewords the refusal of a node that does not know support, and so asks for a right
-// that no link carries.
-func (r *Router) explainOldRelay(q *Request, err error) error {
-	var refusal *model.Error
-	if !errors.As(err, &refusal) || refusal.Kind != model.KindDenied || !r.isSupport(q) {
-		return err
-	}
-	if !access.AsksLinkForAdminister(refusal.Detail) {
-		return err
-	}
-	return &model.Error{
-		Kind: model.KindUnsupported, Node: refusal.Node, Detail: "the release of " + refusal.Node + " cannot pass on support", Remedy: "upgrade " + refusal.Node,
-	}
 }

@@ -49,7 +49,7 @@ func FromCreated(id model.ContextID) *modelv1.ContextId {
 	return proto.FromContextID(id)
 }
 
-// ToCreated decodes that ID. It is zero if the owner is too old to send it.
+// ToCreated decodes that ID. It is zero if nothing was created.
 func ToCreated(wire *modelv1.ContextId) (model.ContextID, error) {
 	if wire == nil {
 		return model.ContextID{}, nil

@@ -30,17 +30,14 @@ func (f *Fleet) secretIn(text string) string {
 	return f.secretOf(found[1], found[2])
 }
 
-// secretRefused returns the secret setting that a site's refusal reports as unknown, or "". An
-// older site sends no error code, so its text is searched.
+// secretRefused returns the secret setting that a site's refusal reports as unknown, or "".
 func (f *Fleet) secretRefused(refusal *model.Error) string {
-	switch code, subject := model.CodeOf(refusal); code {
-	case model.CodeUnknownSetting:
-		kind, setting, _ := strings.Cut(subject, ":")
-		return f.secretOf(kind, setting)
-	case "":
-		return f.secretIn(refusal.Error())
+	code, subject := model.CodeOf(refusal)
+	if code != model.CodeUnknownSetting {
+		return ""
 	}
-	return ""
+	kind, setting, _ := strings.Cut(subject, ":")
+	return f.secretOf(kind, setting)
 }
 
 // secretOf returns setting if it is a secret of the kind, and "" otherwise.

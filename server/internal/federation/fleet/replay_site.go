@@ -62,9 +62,9 @@ func (r *replay) atSite(ctx context.Context, s *site) siteResult {
 	checks := r.checksOf(s)
 	switch {
 	case checks == nil:
-		return unknownBecause("the site's release is too old to have /checks, or its export or your rights do not include it")
+		return unknownBecause("the site's export or your rights do not include its /checks")
 	case checks.Schema.FunctionIndex(functionReplay) < 0:
-		return unknownBecause("the site's release is too old to replay changes, or its export shows no functions")
+		return unknownBecause("the site offers no replay: its export shows no functions, or it is outdated")
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, siteTimeout)

@@ -217,8 +217,7 @@ func (e *linkExplainer) checkListening() {
 		since = fmt.Sprintf(" since %s", Instant(e.diagnosis.Status.Heard.Std()))
 	}
 	e.report("connection", doctor.Failed, "run `banyan explain link` at "+e.peer+", which dials; allow it through any firewalls to TCP port "+port+" of this machine"+httpsHint+
-		"; check its clock, since releases up to "+lastWithStrictClock+" do not identify themselves if that is days off. "+
-		"If this node has moved, redeem a token from `banyan invite --again "+e.name+"` there. If neither node dials, set dials true on one",
+		". If this node has moved, redeem a token from `banyan invite --again "+e.name+"` there. If neither node dials, set dials true on one",
 		"%s should dial this node, but has not connected%s", e.peer, since)
 }
 

@@ -31,12 +31,8 @@ func (l *Links) Explain(ctx context.Context, who access.Principal, at model.Addr
 	if err == nil {
 		return hops
 	}
-	why := err.Error()
-	if model.KindOf(err) == model.KindUnsupported {
-		why = "its version cannot explain access decisions"
-	}
 	for _, hop := range route {
-		hops = append(hops, router.ExplainedHop{Node: hop.Name, Need: need, Text: hop.Name + " cannot be asked: " + why})
+		hops = append(hops, router.ExplainedHop{Node: hop.Name, Need: need, Text: hop.Name + " cannot be asked: " + err.Error()})
 	}
 	return hops
 }

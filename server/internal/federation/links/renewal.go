@@ -120,7 +120,7 @@ func (r *renewals) finish(state *renewal, stored []*linkv1.Restriction, err erro
 	defer r.mu.Unlock()
 	state.busy, state.stored = false, stored
 
-	failed := err != nil && model.KindOf(err) != model.KindUnsupported // older releases store none
+	failed := err != nil && model.KindOf(err) != model.KindUnsupported // an outdated provider may store none
 	if retry := time.Now().Add(renewalRetry); failed && retry.Before(state.due) {
 		state.due = retry
 	}

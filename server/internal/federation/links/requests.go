@@ -142,7 +142,7 @@ func (l *Links) serve(ctx context.Context, link string, request *linkv1.ExecuteR
 	}
 	q.Direct = true
 	response, err := l.Config.Router.Execute(ctx, who, q)
-	if err != nil && (q.Until == 0 || response.Old) {
+	if err != nil && q.Until == 0 {
 		return nil, err
 	}
 	outward := func(v model.Value) model.Value { return router.Relocate(l.Config.Router.Shown(who, v), root.Below) }

@@ -22,11 +22,11 @@ const (
 type answer struct {
 	verdicts       []Verdict
 	exportsChanged bool // if not, it has withdrawn nothing that it owns
-	tooOld         bool // it cannot be asked, and every verdict is Unchanged
+	unasked        bool // it cannot be asked, and every verdict is Unchanged
 }
 
 // Confirmed reports for each entry below a mount whether the provider says that it was not withdrawn.
-// An older release confirms none.
+// A provider that cannot be asked confirms none.
 func (s *Service) Confirmed(ctx context.Context, m *links.Mount, entries []Entry) ([]bool, error) {
 	confirmed := make([]bool, 0, len(entries))
 	for batch := range slices.Chunk(entries, maxEntries) {
@@ -38,7 +38,7 @@ func (s *Service) Confirmed(ctx context.Context, m *links.Mount, entries []Entry
 			if v.State == Undecided {
 				return nil, model.Errorf(model.KindUnavailable, "a node behind %s does not answer", m.Path)
 			}
-			confirmed = append(confirmed, !answer.tooOld && !v.Withdrawn())
+			confirmed = append(confirmed, !answer.unasked && !v.Withdrawn())
 		}
 	}
 	return confirmed, nil
@@ -67,7 +67,6 @@ func (s *Service) ask(ctx context.Context, m *links.Mount, entries []Entry, rela
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
-	// With a principal and a limit, older releases treat this as a history request for no series.
 	l := s.cfg.Links()
 	who := l.PrincipalOf(access.Principal{Chain: access.Chain{Person: access.Person{Name: "history"}}})
 	response, err := l.Hub.AskWithdrawn(ctx, m.Link, &linkv1.HistoryRequest{Principal: who, Export: m.Export, Limit: 1, Withdrawn: q})
@@ -75,7 +74,7 @@ func (s *Service) ask(ctx context.Context, m *links.Mount, entries []Entry, rela
 	case err != nil && kind != model.KindUnsupported && kind != model.KindDenied:
 		return answer{}, err
 	case len(response.GetWithdrawn().GetEntries()) != len(entries):
-		return answer{verdicts: slices.Repeat([]Verdict{{State: Unchanged}}, len(entries)), tooOld: true}, nil
+		return answer{verdicts: slices.Repeat([]Verdict{{State: Unchanged}}, len(entries)), unasked: true}, nil
 	}
 
 	found := answer{exportsChanged: response.GetWithdrawn().GetExportsChanged()}

@@ -67,7 +67,7 @@ func combineVerdicts(own, provider Verdict, held Distance) Verdict {
 	return own
 }
 
-// encodeVerdicts fills in an answer. An older consumer reads only its retentions.
+// encodeVerdicts fills in an answer.
 func encodeVerdicts(verdicts []Verdict, answer *linkv1.WithdrawnResponse) {
 	for _, v := range verdicts {
 		retention := linkv1.Retention_RETENTION_KEEP

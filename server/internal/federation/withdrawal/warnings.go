@@ -16,7 +16,7 @@ const maxExamples = 3
 
 // consequences follows the list of losses in a warning.
 const consequences = "The nodes above hide the history that they have copied of it, and only their administrators can read stored reports that contain it. " +
-	"Both return when it is exported again. A node of release " + deletingRelease + " deletes both instead, for good."
+	"Both return when it is exported again."
 
 // lostAlerts follows the name of a consumer.
 const lostAlerts = " will no longer get the alerts of all the devices that it still sees, so it cannot notify anyone of them. " +

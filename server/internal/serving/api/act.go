@@ -94,9 +94,6 @@ func (a *API) Set(ctx context.Context, q *apiv1.SetRequest) (*apiv1.SetResponse,
 	if err != nil {
 		return nil, err
 	}
-	if ran := request.Until == 0 || done.Fate == model.FateDone; ran && done.Command == nil {
-		done.Command = router.UnreportedCommand(&e)
-	}
 	return &apiv1.SetResponse{
 		Revision: done.Revision.String(), Mirrored: done.Mirrored, Via: done.Via, Request: a.queuedInfo(ctx, &done), Command: done.Command,
 	}, nil
@@ -274,7 +271,7 @@ func (a *API) Create(ctx context.Context, q *apiv1.CreateRequest) (*apiv1.Create
 		return nil, a.hintSettings(err, path, q.GetKind(), q)
 	}
 	answer := &apiv1.CreateResponse{Revision: done.Revision.String(), Mirrored: done.Mirrored, Via: done.Via, Request: a.queuedInfo(ctx, &done)}
-	if !done.ID.IsZero() { // zero if the request is still queued, or its owner is too old to send the ID
+	if !done.ID.IsZero() { // zero if the request is still queued
 		answer.Id = done.ID.String()
 	}
 	return answer, nil

@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"errors"
-	"strconv"
 	"strings"
 
 	"banyan/model"
@@ -48,11 +47,9 @@ func (a *API) hintSettings(err error, path model.Path, kind string, given givenS
 	if !errors.As(err, &refusal) {
 		return err
 	}
-	text := refusal.Error()
 	code, subject := model.CodeOf(refusal)
 	hint := func(name string) {
-		unknown := code == model.CodeUnknownSetting && strings.HasSuffix(subject, ":"+name) ||
-			code == "" && strings.Contains(text, "has no setting "+strconv.Quote(name)) // from an older node
+		unknown := code == model.CodeUnknownSetting && strings.HasSuffix(subject, ":"+name)
 		if unknown || refusal.Kind == model.KindNotFound && refusal.Name == name {
 			refusal = a.hintSecret(refusal, path, kind, name)
 		}

@@ -20,7 +20,7 @@ const (
 	askTimeout = 10 * time.Second
 	// servedAtOnce is how many requests of one link are worked on; the others wait.
 	servedAtOnce = 8
-	// linkRevision is the revision of the history messages. The first was 0.
+	// linkRevision is the revision of the history messages. Peers refuse or misread them without it.
 	linkRevision = 1
 )
 
@@ -76,9 +76,6 @@ func (h *History) ask(ctx context.Context, who access.Principal, point router.Mo
 	if err == nil {
 		err = decodeAnswer(request, answer, series)
 	}
-	if err == nil && answer.GetRevision() == 0 && q.Step != 0 {
-		archive.Estimate(series[0].Buckets, max(1, series[0].Step), h.cfg.Now().UnixMilli())
-	}
 
 	for n, i := range part {
 		out[i] = series[n]
@@ -86,8 +83,7 @@ func (h *History) ask(ctx context.Context, who access.Principal, point router.Mo
 			out[i] = Series{Type: series[n].Type, Failure: failureOf(err)}
 		}
 	}
-	zoneIgnored := answer.GetRevision() == 0 || request.GetZone() == ""
-	if err == nil && q.followsZone(series[0].Step) && zoneIgnored {
+	if err == nil && q.followsZone(series[0].Step) && request.GetZone() == "" {
 		h.askDays(ctx, who, point, q, &out[part[0]])
 	}
 }
@@ -121,11 +117,7 @@ func decodeAnswer(q *linkv1.HistoryRequest, answer *linkv1.HistoryResponse, seri
 			s.Failure = NotFound
 		case q.GetStep() != 0:
 			s.Step = wire.GetStep()
-			decode := archive.DecodeRollups
-			if answer.GetRevision() == 0 {
-				decode = archive.DecodeBuckets
-			}
-			s.Buckets, err = decode(wire.GetData(), maxRollups+3)
+			s.Buckets, err = archive.DecodeRollups(wire.GetData(), maxRollups+3)
 			n := len(s.Buckets)
 			invalidStep := s.Step < q.GetStep() || s.Step > maxTime+archive.Day
 			endsLate := n > 0 && s.Buckets[n-1].Time >= q.GetUntil()
@@ -209,7 +201,7 @@ func (h *History) Serve(ctx context.Context, link string, wire *linkv1.HistoryRe
 	if err != nil {
 		return nil, err
 	}
-	return encodeAnswer(q, series, min(wire.GetRevision(), linkRevision)), nil
+	return encodeAnswer(q, series), nil
 }
 
 func decodeRequest(wire *linkv1.HistoryRequest, root model.Path) (*Request, error) {
@@ -234,8 +226,8 @@ func decodeRequest(wire *linkv1.HistoryRequest, root model.Path) (*Request, erro
 	return q, q.check()
 }
 
-func encodeAnswer(q *Request, series []Series, revision uint32) *linkv1.HistoryResponse {
-	answer := &linkv1.HistoryResponse{Revision: revision}
+func encodeAnswer(q *Request, series []Series) *linkv1.HistoryResponse {
+	answer := &linkv1.HistoryResponse{Revision: linkRevision}
 	for i := range series {
 		s := &series[i]
 		wire := &linkv1.HistorySeries{Failure: s.Failure, Type: uint32(s.Type), Step: s.Step, Next: s.Next, Recording: s.Recording}
@@ -246,12 +238,8 @@ func encodeAnswer(q *Request, series []Series, revision uint32) *linkv1.HistoryR
 		s.encodeRemarks(wire)
 		switch {
 		case s.Failure != "" && !s.Copied:
-		case q.Step != 0 && revision == 0:
-			wire.Data = archive.EncodeBuckets(s.Buckets)
 		case q.Step != 0:
 			wire.Data = archive.EncodeRollups(s.Buckets)
-		case revision == 0:
-			wire.Data = archive.EncodePoints(s.Type, lostAsStopped(s.Points))
 		default:
 			wire.Data = archive.EncodePoints(s.Type, s.Points)
 		}

@@ -395,3 +395,9 @@ func (s *Server) StreamAlerts(ctx context.Context, q *apiv1.WatchAlertsRequest, 
 	}
 	return context.Cause(ctx)
 }
+
+// takesStage reports whether an action has the parameter stage in the schema of an alert.
+func takesStage(s *model.Schema, action string) bool {
+	i := s.FunctionIndex(action)
+	return i >= 0 && slices.ContainsFunc(s.Functions[i].Parameters, func(f model.Field) bool { return f.Name == lifecycle.ParameterStage })
+}

@@ -12,16 +12,13 @@ import (
 // Denial is one node's refusal.
 type Denial struct {
 	Node, Origin, Text string
-	Code               model.ErrorCode // empty if an older node sent or relayed the denial
+	Code               model.ErrorCode
 	Subject            string
 	Has, Need          model.Right
 }
 
 // For returns the hint for a user and an address.
 func (h Denial) For(who string, address model.Address) string {
-	if h.Code == "" {
-		h.Code, h.Subject = h.codeFromWording()
-	}
 	switch h.Code {
 	case model.CodeNoEntry:
 		return "check the name: banyan get " + address.Path.String()

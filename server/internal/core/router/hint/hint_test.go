@@ -8,9 +8,7 @@ import (
 	"banyan/model"
 )
 
-// TestCodeAndWordingAgree: a denial gets the same hint from its code alone as from the wording alone,
-// which is all that an older node sends.
-func TestCodeAndWordingAgree(t *testing.T) {
+func TestHintFollowsTheCode(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
 		decision     access.Decision
@@ -31,10 +29,8 @@ func TestCodeAndWordingAgree(t *testing.T) {
 		d.Node, d.Visible = "berlin", true
 		coded := Denial{Node: d.Node, Origin: test.origin, Text: "new wording, no rule matches"}
 		coded.Code, coded.Subject = model.CodeOf(d.Err("set", model.Address{}))
-		worded := Denial{Node: d.Node, Origin: test.origin, Text: d.Explain()}
-		byCode, byWording := coded.For("bob", model.Address{}), worded.For("bob", model.Address{})
-		if byCode != byWording || !strings.Contains(byCode, test.want) {
-			t.Errorf("%s: by code %q, by wording %q, want %q", d.Explain(), byCode, byWording, test.want)
+		if got := coded.For("bob", model.Address{}); !strings.Contains(got, test.want) {
+			t.Errorf("%s: got %q, want %q", d.Explain(), got, test.want)
 		}
 		unclear := d.Cause == access.CauseNobody || d.Cause == access.CauseUndeclared
 		if reworded := coded.Code.Plain(d.Explain()) != d.Explain(); reworded != unclear {

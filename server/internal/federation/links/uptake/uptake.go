@@ -95,36 +95,17 @@ func (l *Tracker) ForgetRemoved(ctx context.Context) error {
 	return nil //nolint:nilerr // leftover reports are harmless, and must not keep the node from starting
 }
 
-// uptakeOf returns the latest report of a link's peer, or else the stored one. It returns false if
+// uptakeOf returns the latest report of a link's peer, or else the stored one. It is zero if
 // there is neither.
-func (l *Tracker) uptakeOf(ctx, askCtx context.Context, c *tree.Context, check bool) (peering.Uptake, bool) {
+func (l *Tracker) uptakeOf(ctx, askCtx context.Context, c *tree.Context, check bool) peering.Uptake {
 	u, known := l.Hub.AskUptake(askCtx, c.Path.Base(), check)
 	if !known {
 		var r record
 		value, _, _ := l.Store.Record(ctx, recordSpace, c.ID.String()) // an unreadable record counts as none
-		known = json.Unmarshal(value, &r) == nil
+		_ = json.Unmarshal(value, &r)
 		u = peering.Uptake{Software: r.Software, Reports: r.Reports, Follows: r.Follows, Known: r.Known}
 	}
-	return u, known
-}
-
-// peersEnd returns the other end of a link, if the provider exports it.
-func (l *Tracker) peersEnd(c *tree.Context) (end *tree.Context) {
-	for _, mount := range links.MountsOf(l.Tree, c.Path.Base()) {
-		folder, err := model.ParsePath(mount.SettingNamed(controller.SettingPath).Text() + controller.LinksPath.String())
-		if err != nil {
-			continue
-		}
-		l.Tree.Walk(folder, func(at model.Path) bool { return at == folder }, func(other *tree.Context) bool {
-			ofPeer := other.Schema.Kind == controller.KindLink && len(other.Route) == 1
-			toSelf := other.SettingNamed(links.SettingPeer).Text() == l.Self.Node.String() && other.SettingNamed(links.SettingRole).Text() == links.RoleProvider
-			if ofPeer && toSelf && !other.SettingNamed(links.SettingRevoked).Bool() {
-				end = new(*other)
-			}
-			return true
-		})
-	}
-	return end
+	return u
 }
 
 // List implements /links:announced.
@@ -172,21 +153,6 @@ func (l *Tracker) peerFacts(ctx, askCtx context.Context, c *tree.Context, check 
 	status, _ := l.Hub.Status(c.Path.Base())
 	p.linkState = status.State
 	p.provider = c.SettingNamed(links.SettingRole).Text() == links.RoleConsumer
-	uptake, known := l.uptakeOf(ctx, askCtx, c, check)
-	p.Uptake, p.old = uptake, known && !uptake.Reports
-	if p.Reports {
-		return p
-	}
-
-	// Older releases do not report, but their mounted settings hold the same information.
-	if end := l.peersEnd(c); end != nil {
-		p.mounted = true
-		p.tooOld = end.Schema.SettingIndex(links.SettingPeerMembers) < 0
-		p.Follows = end.SettingNamed(links.SettingFollowMembers).Bool()
-		p.Known = links.SplitAddresses(end.SettingNamed(links.SettingAddresses).Text())
-		if p.Follows {
-			p.Known = append(p.Known, controller.SplitList(end.SettingNamed(links.SettingPeerMembers).Text())...)
-		}
-	}
+	p.Uptake = l.uptakeOf(ctx, askCtx, c, check)
 	return p
 }

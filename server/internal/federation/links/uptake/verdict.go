@@ -15,9 +15,6 @@ type peerFacts struct {
 	dialled   bool // this node dials the peer
 	provider  bool // the peer is the provider
 	linkState peering.State
-	old       bool // it runs an older release, which sends no report
-	mounted   bool // Follows and Known were read from the peer's mounted settings
-	tooOld    bool // its release cannot learn addresses
 }
 
 // verdict is one row of /links:announced.
@@ -47,14 +44,10 @@ func (p *peerFacts) assess(announced []string, check bool) verdict {
 		return verdict{true, "not-needed", "this node dials"}
 	case missing == "":
 		return p.assessReachability(announced, check)
-	case p.tooOld:
-		return verdict{false, "too-old", "it cannot learn addresses; upgrade it, or " + byHand}
-	case (p.Reports || p.mounted) && !p.Follows:
+	case p.Reports && !p.Follows:
 		return verdict{false, "opted-out", "its link has follow_members false; change that, or " + byHand}
 	case !p.connected():
 		return verdict{false, "offline", "the link is " + cmp.Or(string(p.linkState), "not running") + "; it must connect once at an address that it knows"}
-	case p.old && !p.mounted:
-		return verdict{false, "unconfirmed", "it runs " + oldReleases + ", which does not confirm addresses; look at the link's peer_members there, or upgrade it"}
 	case slices.ContainsFunc(announced, peering.IsLocalAddress):
 		return verdict{false, "pending", "it has not stored " + missing + "; a peer on another machine ignores loopback and link-local addresses"}
 	}
@@ -65,8 +58,6 @@ func (p *peerFacts) assess(announced []string, check bool) verdict {
 func (p *peerFacts) assessReachability(announced []string, check bool) verdict {
 	unreached := lacking(announced, p.Reached)
 	switch {
-	case !check && p.old:
-		return verdict{true, "learned", "it runs " + oldReleases + ", and forgets an address that is no longer announced, even the one in use"}
 	case !check:
 		return verdict{true, "learned", ""}
 	case p.Checked && unreached == "":
@@ -75,8 +66,6 @@ func (p *peerFacts) assessReachability(announced []string, check bool) verdict {
 		return verdict{false, "unreachable", "it does not reach this node at " + unreached + "; check DNS, firewalls and its proxy"}
 	case !p.connected():
 		return verdict{false, "unchecked", "it has learned the addresses, but is not connected"}
-	case p.old:
-		return verdict{false, "unchecked", "it has learned the addresses, but runs " + oldReleases + ", which cannot try them"}
 	case !p.provider:
 		return verdict{false, "unchecked", "it has learned the addresses, but a consumer cannot be asked to try them"}
 	}

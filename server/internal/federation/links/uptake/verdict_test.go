@@ -23,8 +23,6 @@ func TestPeerIsReadyOnlyWithEveryAddress(t *testing.T) {
 		{peerFacts{Uptake: uptake{Reports: true, Follows: true, Known: one}, linkState: peering.StateUp}, false, "pending", false},
 		{peerFacts{Uptake: uptake{Reports: true, Follows: true, Known: one}, linkState: peering.StateStale}, false, "offline", false},
 		{peerFacts{Uptake: uptake{Reports: true}}, false, "opted-out", false},
-		{peerFacts{old: true, linkState: peering.StateUp}, false, "unconfirmed", false},
-		{peerFacts{old: true, mounted: true, tooOld: true}, false, "too-old", false},
 	} {
 		c.facts.joined = true
 		if got := c.facts.assess(both, c.check); got.state != c.state || got.ready != c.ready {

@@ -14,9 +14,6 @@ func Fill(buckets []Bucket, periods Periods, from, until int64) []Bucket {
 	return rollup.Fill(buckets, periods, from, until)
 }
 
-// Estimate completes the buckets that DecodeBuckets returns, and marks them as estimated.
-func Estimate(buckets []Bucket, step, now int64) { rollup.Estimate(buckets, step, now) }
-
 // BucketsOf returns the buckets that Read would return for a series that has only these points,
 // which must be in order. Unlike Read, it does not adjust r.Step.
 func BucketsOf(points []Point, t model.Type, r Range, now int64) []Bucket {

@@ -69,7 +69,7 @@ func (v *view) openAt(ctx context.Context, root model.Path, q *apiv1.OpenInciden
 	if !exists || !controller.Sees(v.authorizer, v.who, &folder) {
 		return "", &model.Error{
 			Kind: model.KindDenied, Detail: "you cannot open an incident at " + root.String(),
-			Remedy: "a node must be there that is newer than " + lastWithoutIncidents + ", and you need operate on its /incidents/**, or operate+related on the first alert's device",
+			Remedy: "a node must be there, and you need operate on its /incidents/**, or operate+related on the first alert's device",
 		}
 	}
 

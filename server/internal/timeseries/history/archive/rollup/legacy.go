@@ -18,11 +18,3 @@ func (b *Bucket) Estimate() {
 	b.Increase = b.Max - b.Min + Rise(b.Max, b.Last)
 	b.hold(b.Sum/float64(b.Count), b.LastTime-b.Begin)
 }
-
-// Estimate completes the buckets of a read of release 0.2.0, and marks them as estimated.
-func Estimate(buckets []Bucket, step, now int64) {
-	for i := range buckets {
-		buckets[i].Estimate()
-	}
-	Periods{Step: step}.spread(Bucket{}, buckets, now)
-}

@@ -1,4 +1,0 @@
-package endpoint
-
-// lastWithoutIncidents is the last release whose nodes have no incidents.
-const lastWithoutIncidents = "0.3.0"
