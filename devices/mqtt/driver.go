@@ -90,7 +90,7 @@ var schema = &model.Schema{
 			Description: "With discover: devices that are offline between their reports, separated by commas, like garden/#=1h."},
 		{Name: SettingPlainData, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "With discover: topic filters, separated by commas, whose messages never mean that a device is offline. FILTER:online says so of that field only."},
-		{Name: SettingIgnore, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+		{Name: SettingIgnore, Type: model.TypeString, Default: model.String(DefaultIgnored), Right: model.RightConfigure,
 			Description: "With discover: topic filters, separated by commas, whose messages get no context."},
 		{Name: SettingOperateOutputs, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
 			Description: "With discover: let the right operate set the outputs of Zigbee2MQTT, Tasmota and Shelly devices."},

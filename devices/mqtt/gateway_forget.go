@@ -15,6 +15,10 @@ import (
 // SettingIgnore is the setting that Mapping.WithIgnored reads.
 const SettingIgnore = "ignore_topics"
 
+// DefaultIgnored is the default of SettingIgnore. These topics describe devices, and would become
+// hundreds of variables that never change.
+const DefaultIgnored = "homeassistant/+/+/config, homeassistant/+/+/+/config, zigbee2mqtt/bridge/info, zigbee2mqtt/bridge/definitions"
+
 // fullFor is how long Full keeps reporting a device that max_devices rejected. It is longer than the
 // reporting interval of most devices.
 const fullFor = time.Hour

@@ -13,7 +13,7 @@ mqtt_version: auto
 discover: false
 sleeping: ""
 plain_data: ""
-ignore_topics: ""
+ignore_topics: "homeassistant/#"
 operate_outputs: false
 strict_commands: false
 client_certificate: ""

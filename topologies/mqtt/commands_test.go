@@ -50,7 +50,7 @@ func TestALockIsKnownUntilItIsForgotten(t *testing.T) {
 
 func TestTheWordLockIsNotRetainedForAFutureGateway(t *testing.T) {
 	needs.Time(t)
-	s := single(t)
+	s := single(t, "protect_commands=false")
 	operator := s.connect(s.user("olga", topics+"/** operate"))
 	operator.publish("app/screen/set/state", "LOCK")
 	_, err := operator.Publish(t.Context(), &paho.Publish{Topic: "app/screen/set/state", Payload: []byte("LOCK"), QoS: 1, Retain: true})

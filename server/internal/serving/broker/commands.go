@@ -25,8 +25,11 @@ const (
 	formWillSent = "by its last will: "
 )
 
-const hintCommand = "If the client should send such commands, give its user and its token the right configure there. " +
-	"The audit log lists what it has sent."
+const (
+	hintCommand = "If the client should send such commands, give its user and its token the right configure there. " +
+		"The audit log lists what it has sent."
+	hintOutputs = " To let all clients with the right operate switch outputs, set " + mqtt.SettingOperateOutputs + " on the broker."
+)
 
 // pathOf returns the path of a context below the broker.
 func (b *broker) pathOf(segments []string) (model.Path, error) {
@@ -47,7 +50,7 @@ func (c *client) checkCommand(request *mqtt.Request) error {
 		if !c.has(d, request.Need, access.Entity{Path: path}) {
 			user := c.caller.Principal.Chain.Person.Name
 			err = model.Errorf(model.KindDenied, "%s needs %s on %s %w", user, request.Need, path, errCommand)
-			c.noteRefusedCommand(err)
+			c.noteRefusedCommand(request, err)
 			return err
 		}
 	}
@@ -91,13 +94,18 @@ func (b *broker) recordCommands(ctx context.Context, stopping bool) {
 
 // noteRefusedCommand reports the client to the sender-problem alert. An anonymous client is reported
 // under the broker's own ID.
-func (c *client) noteRefusedCommand(err error) {
+func (c *client) noteRefusedCommand(request *mqtt.Request, err error) {
 	sender, known := c.senderID()
 	if !known {
 		own, _ := c.broker.Tree.Lookup(c.broker.path)
 		sender = own.ID
 	}
+
+	hint := hintCommand
+	if !request.Guarded && !c.broker.operateOutputs {
+		hint += hintOutputs
+	}
 	c.broker.Auth.Senders.Note(sender, senders.Outcome{
-		To: c.broker.path, Cause: fmt.Sprintf("client %.64q: %v", c.id, err), Hint: hintCommand, Partial: true, Command: true,
+		To: c.broker.path, Cause: fmt.Sprintf("client %.64q: %v", c.id, err), Hint: hint, Partial: true, Command: true,
 	})
 }

@@ -6,7 +6,6 @@ var form = model.Form{
 	{Setting: "listen", Basic: true, Example: "127.0.0.1:1883"},
 	{Setting: "listen_tls", Basic: true, Example: "0.0.0.0:8883"},
 	{Setting: "profiles", Basic: true, Syntax: model.SyntaxCode, Example: "plant/+=press"},
-	{Setting: "protect_commands", Basic: true},
 	{Setting: "payload_formats", Syntax: model.SyntaxCode},
 	{Setting: "sleeping", Syntax: model.SyntaxCode, Example: "garden/#=1h"},
 	{Setting: "plain_data", Syntax: model.SyntaxCode, Example: "line1/status, ups:online"},

@@ -9,8 +9,8 @@ const (
 	minMessageBytes = 9 << 20
 )
 
-// memoryForMessages returns sessions.Config.Memory, or nil without fit_memory. The limit is optional
-// because it can end a session that would have fitted, as on a machine with swap.
+// memoryForMessages returns sessions.Config.Memory, or nil without fit_memory. The limit can be
+// turned off because it can end a session that would have fitted, as with swap.
 func (o *options) memoryForMessages() func() int64 {
 	if !o.fitMemory {
 		return nil

@@ -158,7 +158,7 @@ func (st *State) limitBytes() {
 	memory := st.memory()
 	allowed := max(memory-st.retainedBytes, memory/4) // retained messages must not stop all delivery
 	for st.counts.QueuedBytes > allowed {
-		st.largest().overflow(fmt.Sprintf("it had the largest queue when the %d MiB that the node's memory limit leaves for queues were used up", allowed>>20))
+		st.largest().overflow(fmt.Sprintf("it had the largest queue when the %d MiB that the node's memory limit leaves for queues were used up (fit_memory)", allowed>>20))
 	}
 }
 

@@ -29,7 +29,7 @@ func (st *State) checkRetain(m *Message) error {
 		return model.Errorf(model.KindExhausted, "the broker retains at most %d messages and %d MiB", maxRetained, maxRetainedBytes>>20)
 	}
 	if memory := st.memory(); !exempt && size > max(memory, st.retainedBytes) {
-		return model.Errorf(model.KindExhausted, "the node's memory limit leaves %d MiB for retained messages", memory>>20)
+		return model.Errorf(model.KindExhausted, "the node's memory limit leaves %d MiB for retained messages (fit_memory)", memory>>20)
 	}
 	return nil
 }
