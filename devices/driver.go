@@ -76,6 +76,15 @@ type Permitter interface {
 	Permits() (permits, selectors []string)
 }
 
+// Locker is a driver with a bool setting by which a site restricts commands. Changing it to or from
+// true needs administer at the device's own node. Its other changes need only its declared right.
+type Locker interface {
+	Driver
+
+	// LockSetting returns the name of that setting.
+	LockSetting() string
+}
+
 // Streamer is a device that also publishes unprompted, between polls.
 type Streamer interface {
 	Device

@@ -10,6 +10,8 @@ import (
 	"banyan/internal/porttest"
 	"banyan/internal/waittest"
 	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 
 	"github.com/eclipse/paho.golang/packets"
 	"github.com/eclipse/paho.golang/paho"
@@ -73,7 +75,7 @@ func TestPublishedCommandsNeedTheirRightsAndAreAudited(t *testing.T) {
 	n := startSignInNode(t, nil)
 	address := porttest.Reserve(t)
 	n.user("olga", rule(topics+"/**", model.RightOperate))
-	n.ok(n.token, "create /devices/broker mqtt-broker", "listen="+address, "anonymous_user=olga")
+	n.ok(n.token, "create /devices/broker mqtt-broker", "listen="+address, "anonymous_user=olga", "protect_commands=false")
 	operator := n.senderToken("olga", "house")
 	connect := func(id, token string) *mqttClient {
 		c, err := connectMQTT(t, address, id, token, nil)
@@ -116,4 +118,43 @@ func TestPublishedCommandsNeedTheirRightsAndAreAudited(t *testing.T) {
 
 	n.ahead.Add(int64(20 * time.Minute))
 	n.awaitSenderAlerts()
+}
+
+func TestDefaultsRefuseCommandsAndRaiseAnAlert(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	const valve = "/devices/broker/topics/zigbee2mqtt/valve"
+	n := startSignInNode(t, nil)
+	address := porttest.Reserve(t)
+	n.user("olga", rule("/devices/broker/topics/**", model.RightOperate))
+	n.ok(n.token, "create /devices/broker mqtt-broker", "listen="+address)
+	gateway, err := connectMQTT(t, address, "gateway", n.senderToken("olga", "house"), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := gateway.Subscribe(t.Context(), &paho.Subscribe{Subscriptions: []paho.SubscribeOptions{{Topic: "zigbee2mqtt/+/set"}}}); err != nil {
+		t.Fatal(err)
+	}
+	gateway.sends(true, `homeassistant/climate/valve/config {"name":"valve"}`,
+		`zigbee2mqtt/bridge/devices [{"friendly_name":"valve","definition":{"exposes":[
+		{"type":"numeric","property":"setpoint","access":7,"value_min":5,"value_max":30}]}}]`, `zigbee2mqtt/valve {"setpoint":20}`)
+
+	set := func(value float64) error {
+		q := router.Request{Op: controller.OpSet, Path: model.MustPath(valve), Name: "setpoint", Value: model.Float64(value)}
+		_, err := n.router.Execute(t.Context(), administrator, q)
+		return err
+	}
+	waittest.Eventually(t, func() error { return set(21.5) })
+	if _, exists := n.env().Tree.Lookup(model.MustPath("/devices/broker/topics/homeassistant")); exists {
+		t.Error("a discovery topic of Home Assistant has become a context")
+	}
+	if err := set(215); model.KindOf(err) != model.KindInvalid {
+		t.Errorf("a value outside the valve's limits gives %v", err)
+	}
+	gateway.sends(false, "cmnd/tasmotas/Reset 1")
+
+	n.awaitSenderAlerts(
+		`warning /devices/broker: a command from the sender "house" is not accepted: client "gateway": olga needs configure`,
+		"warning "+valve+": a command sent to valve is not accepted: 215 is above the device's maximum of 30",
+	)
 }

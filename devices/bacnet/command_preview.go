@@ -89,7 +89,7 @@ func (d *device) caution(ctx context.Context, c *writeCommand) error {
 		command.Warn(ctx, fmt.Sprintf("%s, which the timed override had replaced at priority %d, does not return", earlier, c.priority))
 	}
 	if violation := c.limitViolation(); violation != "" {
-		if err := command.Caution(ctx, d.strict, violation); err != nil {
+		if err := command.OutOfRange(ctx, d.strict, violation); err != nil {
 			return err
 		}
 	}

@@ -24,6 +24,13 @@ func TestRiskyCommandsWarnOrAreRefused(t *testing.T) {
 			"binary-output-1:release priority=5":           "not known to be from Banyan",
 		}
 		countWrites(d, func(q request, run execute) *wire.APDU { run(); return q.Ack() })
+		s.has(r.call("analog-output-1:write value=215"), "nothing was written: 215 is above")
+		s.equal(slot(d, valve, 8), "null")
+		s.has(r.confirm("multi-state-value-1:write value=1 priority=3").Warnings, "priority 3 ranks above")
+
+		r.stop()
+		r.resume("strict_commands=false")
+		pass(time.Second)
 		for line, want := range risks {
 			d.Command(fan, 5, wire.Enum(0))
 			s.has(r.confirm(line).Warnings, want)
@@ -64,10 +71,10 @@ func TestPreviewWritesNothing(t *testing.T) {
 			"analog-output-1:preview value=1 for=1h priority=9": "|false|priority 9 is released|priority 8 (manual-operator) holds the value at 40, and will hide this value",
 			"binary-output-1:preview text=Off for=1h":           foreign + "priority 8 is released, and an alert asks a person whether to write On again|",
 			"binary-output-1:preview release=true":              foreign + "|",
-			"analog-value-1:preview value=215":                  "|false||215 is above the object's maximum of 30",
 		} {
 			s.equal(r.call(line), want)
 		}
+		s.has(r.call("analog-value-1:preview value=215"), "nothing was written: 215 is above the object's maximum of 30")
 		s.has(r.call("analog-output-1:preview value=1 priority=1"), "life-safety")
 		s.equal(writes.Load(), 0)
 		r.shows("timed_overrides 0")

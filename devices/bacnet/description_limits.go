@@ -36,7 +36,8 @@ func limitsOf(p properties) limits {
 	l := limits{resolution: number(wire.Resolution).Float64(), hasFeedback: !number(wire.FeedbackValue).IsNone()}
 	lowest := number(wire.MinPresentValue)
 	highest := number(wire.MaxPresentValue)
-	if !lowest.Equal(highest) { // limits that nobody has configured are both 0
+	isEmpty := !lowest.IsNone() && !highest.IsNone() && lowest.Float64() >= highest.Float64()
+	if !isEmpty { // limits that nobody has configured are both 0
 		l.lowest, l.highest = lowest, highest
 	}
 	return l

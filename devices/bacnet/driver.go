@@ -63,6 +63,9 @@ func (*Driver) Permits() (permits, selectors []string) {
 		[]string{"instance", "address", "bbmd", "network", "mac", "listen", "follow_address"}
 }
 
+// LockSetting is strict_commands.
+func (*Driver) LockSetting() string { return command.SettingStrict }
+
 // Open checks the settings.
 func (dr *Driver) Open(settings devices.Settings) (devices.Device, error) {
 	o, err := optionsOf(settings)
@@ -147,7 +150,8 @@ var schema = &model.Schema{
 		permit("allow_life_safety", "Allows writing and releasing at priorities 1 and 2."),
 		permit("allow_doors", "Allows commands to doors."),
 		permit("allow_schedules", "Allows changes to weekly schedules and relinquish defaults."),
-		permit(command.SettingStrict, "Refuses values outside an object's limits, and the priorities 3 to 5, instead of warning of them."),
+		{Name: command.SettingStrict, Type: model.TypeBool, Right: model.RightConfigure,
+			Description: "Unless this is false, a value outside an object's limits is refused. True also refuses the priorities 3 to 5; only an administrator at the device's own node can set or undo that."},
 		setting("network", model.Int64(0), "The device's network behind the router, only if Who-Is does not find it."),
 		setting("mac", model.String(""), "The device's address on that network: a number, or bytes like 0a:00:00:07:ba:c0."),
 		setting("network_rate", model.Int64(defaultRate), "Requests a second on the device's network, if that is behind a router; 1 to 10000."),

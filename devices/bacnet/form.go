@@ -1,6 +1,9 @@
 package bacnet
 
-import "banyan/model"
+import (
+	"banyan/internal/command"
+	"banyan/model"
+)
 
 var form = model.Form{
 	{Setting: "instance", Basic: true, Min: "0", Max: "4194302", Example: "1234"},
@@ -8,4 +11,5 @@ var form = model.Form{
 	{Setting: "alarms", Basic: true, Choices: []string{"read", "register", "off"}},
 	{Setting: "objects", Example: "analog-*, binary-output-3"},
 	{Setting: "network_rate", Min: "1", Max: "10000"},
+	command.StrictControl,
 }

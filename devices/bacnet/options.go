@@ -43,7 +43,7 @@ type options struct {
 	follow, useCOV, useTrends   bool
 	allowLifeSafety, allowDoors bool
 	allowSchedules              bool
-	strict                      bool
+	strict                      command.Strictness
 }
 
 var numberRanges = []struct {
@@ -60,7 +60,7 @@ func optionsOf(s devices.Settings) (o options, err error) {
 		alarmMode: s["alarms"].Text(), writePriority: int(s["write_priority"].Int64()),
 		follow: s["follow_address"].Bool(), useCOV: s["cov"].Bool(), useTrends: s["trend_logs"].Bool(),
 		allowLifeSafety: s["allow_life_safety"].Bool(), allowDoors: s["allow_doors"].Bool(), allowSchedules: s["allow_schedules"].Bool(),
-		strict: s[command.SettingStrict].Bool(),
+		strict: command.StrictnessOf(s[command.SettingStrict]),
 	}
 	switch {
 	case s["instance"].IsNone():

@@ -19,7 +19,7 @@ func (d *device) setDefault(ctx context.Context, out publisher, s *session, o *o
 		return err
 	}
 	if violation := c.limitViolation(); violation != "" {
-		if err := command.Caution(ctx, d.strict, violation); err != nil {
+		if err := command.OutOfRange(ctx, d.strict, violation); err != nil {
 			return err
 		}
 	}

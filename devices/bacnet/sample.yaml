@@ -10,7 +10,7 @@ write_priority: 8
 allow_life_safety: false
 allow_doors: false
 allow_schedules: false
-strict_commands: false
+strict_commands: true
 network: 0
 mac: ""
 network_rate: 20

@@ -72,6 +72,11 @@ func TestWeekIsCheckedAndShown(t *testing.T) {
 			s.has(r.configure(setWeek+days), want)
 		}
 
+		s.has(r.configure(setWeek+"monday=6:00=120"), "nothing was written: analog-output-1: 120 is above")
+
+		r.stop()
+		r.resume("strict_commands=false")
+		pass(time.Second)
 		s.equal(r.configure(setWeek+"monday=18:00:30.5=default,6:00=120"),
 			"confirmed: the device shows monday 06:00=120,18:00:30.5=default|monday none|[analog-output-1: 120 is above the object's maximum of 100]")
 		r.shows("schedule-1:week Monday 06:00:00 120 Monday 18:00:30 default")

@@ -89,7 +89,7 @@ func (d *device) cautionWeek(ctx context.Context, e *weekEdit) error {
 		for entry := range slices.Chunk(e.wanted[day], 2) {
 			for _, t := range e.targets {
 				if c := (writeCommand{desc: t.desc, value: entry[1]}); t.desc != nil && c.limitViolation() != "" {
-					return command.Caution(ctx, d.strict, t.String()+": "+c.limitViolation())
+					return command.OutOfRange(ctx, d.strict, t.String()+": "+c.limitViolation())
 				}
 			}
 		}

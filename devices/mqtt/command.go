@@ -17,11 +17,12 @@ import (
 // setCommand is the message that sets a variable, together with the rules for confirming its effect.
 type setCommand struct {
 	outgoing
-	query    outgoing // asks the device for a report afterwards; no topic if it reports by itself
-	fallback outgoing // the generic command, in case the firmware was misidentified; may have no topic
-	caution  string   // a warning, such as that the value is outside the device's declared limits
-	operable bool     // the right "operate" is enough to send it
-	echoes   bool     // the variable is read from the same topic that sets it
+	query      outgoing // asks the device for a report afterwards; no topic if it reports by itself
+	fallback   outgoing // the generic command, in case the firmware was misidentified; may have no topic
+	caution    string   // why the device may ignore it
+	outOfRange string   // which of the device's declared limits the value violates
+	operable   bool     // the right "operate" is enough to send it
+	echoes     bool     // the variable is read from the same topic that sets it
 
 	unverifiable string // why the effect cannot be confirmed; the fields below are then unused
 	wanted       model.Value
@@ -47,7 +48,12 @@ func (m *message) confirms(u *devices.Update) bool {
 
 // issue sends a command once, and registers with ctx how to check its outcome. The caller must not
 // hold the view's lock.
-func (o *setCommand) issue(ctx context.Context, strict bool, view sync.Locker, publish func(outgoing) error) error {
+func (o *setCommand) issue(ctx context.Context, strict command.Strictness, view sync.Locker, publish func(outgoing) error) error {
+	if o.outOfRange != "" {
+		if err := command.OutOfRange(ctx, strict, o.outOfRange); err != nil {
+			return err
+		}
+	}
 	if o.caution != "" {
 		if err := command.Caution(ctx, strict, o.caution); err != nil {
 			return err

@@ -179,8 +179,10 @@ func TestProfileCommandsAtAnotherBroker(t *testing.T) {
 func TestSparkplugLimits(t *testing.T) {
 	atSite(t, func(s *site) {
 		s.connect("edge", "").says(edgeMessage("NBIRTH/e", 0, 20))
+		s.set("sparkplug/g/e/node:v", "215", "0 sent, invalid")
+		s.cfg.Strict = command.RefuseNothing
 		s.set("sparkplug/g/e/node:v", "215", "[215 is above the device's maximum of 30]")
-		s.cfg.Strict = true
+		s.cfg.Strict = command.RefuseRisky
 		s.set("sparkplug/g/e/node:v", "4", "0 sent, invalid")
 		s.set("sparkplug/g/e/node:v", "30", "NCMD")
 	})

@@ -18,7 +18,7 @@ type device struct {
 	devices.FixedChecks
 	broker *broker
 	shape  *model.Schema
-	strict bool
+	strict command.Strictness
 
 	messages, refused, leftOut atomic.Int64
 

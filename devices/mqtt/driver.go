@@ -62,6 +62,12 @@ const (
 	functionForget
 )
 
+// StrictSetting declares command.SettingStrict for the driver and for the broker.
+var StrictSetting = model.Setting{
+	Name: command.SettingStrict, Type: model.TypeBool, Right: model.RightConfigure,
+	Description: "Unless this is false, a value outside the limits that a device declares is refused. True also refuses a command that the device is expected to ignore.",
+}
+
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A client of an MQTT broker, which turns messages into values.",
@@ -94,8 +100,7 @@ var schema = &model.Schema{
 			Description: "With discover: topic filters, separated by commas, whose messages get no context."},
 		{Name: SettingOperateOutputs, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
 			Description: "With discover: let the right operate set the outputs of Zigbee2MQTT, Tasmota and Shelly devices."},
-		{Name: command.SettingStrict, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
-			Description: "Refuse a value outside the limits that a device declares, instead of sending it with a warning."},
+		StrictSetting,
 	}, devices.ClientTLSSettings()),
 	Variables: []model.Variable{
 		variableConnected:      {Name: "connected", Type: model.TypeBool, Description: "Whether the device is connected to the broker and subscribed."},
@@ -125,7 +130,7 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if err != nil {
 		return nil, err
 	}
-	made := &device{broker: b, shape: schema, strict: s[command.SettingStrict].Bool()}
+	made := &device{broker: b, shape: schema, strict: command.StrictnessOf(s[command.SettingStrict])}
 	limit := s["max_topics"].Int64()
 	made.view, made.shape, err = d.viewOf(s, int(limit))
 	if _, ok := made.view.(*sparkplug); ok {

@@ -121,7 +121,7 @@ func (o *setCommand) expectSwitch() {
 
 // expectWhole expects a whole number in a range.
 func (o *setCommand) expectWhole(low, high float64) {
-	o.caution = between(low, high).check(o.wanted)
+	o.outOfRange = between(low, high).check(o.wanted)
 	o.tolerance = 0.5
 }
 

@@ -24,9 +24,10 @@ func TestZigbee2MQTT(t *testing.T) {
 		s.shows("z/hall:battery 90 good")
 
 		s.set("z/hall:setpoint", "21.4", `z/hall/set {"setpoint":21.4} => confirmed`, p.answers(`z/hall {"setpoint":21.5}`))
-		s.set("z/hall:setpoint", "215", "[215 is above the device's maximum of 30]")
+		s.set("z/hall:setpoint", "215", "0 sent, invalid")
 		s.set("z/hall:battery", "1", "as read-only]")
-		s.set("z/hall:mode", "cool", "sent: the device does not report this value [cool is not among")
+		s.set("z/hall:mode", "cool", "nothing was written: cool is not among")
+		s.set("z/hall:mode", "heat", "sent: the device does not report this value")
 		p.says("z/hall/availability offline")
 		s.set("z/hall/lamp:state", "on", "confirmed", p.answers(`z/hall/lamp {"state":"ON"}`))
 
@@ -48,7 +49,7 @@ func TestTasmotaCommands(t *testing.T) {
 		s.set("stat/a/POWER:value", "OFF", "not followed", p.answers(`stat/a/RESULT {"POWER":"ON"}`))
 		s.set("b/stat/POWER2:value", "toggle", "b/cmnd/POWER2 toggle => sent")
 		s.set("b/stat/POWER2:value", "BlinkOff", "=> sent")
-		s.set("tele/a/STATE:Dimmer", "101", "maximum of 100")
+		s.set("tele/a/STATE:Dimmer", "101", "0 sent, invalid")
 		s.set("tele/a/STATE:Sleep", "0", "tele/a/STATE/set")
 
 		s.cfg.Subscribed = func(topic string) bool { return strings.HasSuffix(topic, "/set") }

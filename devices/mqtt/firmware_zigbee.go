@@ -190,7 +190,11 @@ func (z *zigbeeDevice) adapt(o *setCommand, field string) {
 	if e == nil {
 		return
 	}
-	o.caution = e.check(o.wanted)
+	if e.Access&accessSettable == 0 {
+		o.caution = "the device declares " + e.Property + " as read-only"
+	} else {
+		o.outOfRange = e.check(o.wanted)
+	}
 	o.tolerance = e.Step / 2
 	o.anyCase = e.Type != "text"
 	moves := e.group == "cover"
@@ -210,9 +214,7 @@ func (z *zigbeeDevice) adapt(o *setCommand, field string) {
 func (e *expose) check(value model.Value) string {
 	isValue := func(declared any) bool { return strings.EqualFold(fmt.Sprint(declared), value.String()) }
 	switch {
-	case e.Access&accessSettable == 0:
-		return "the device declares " + e.Property + " as read-only"
-	case e.Values != nil && !slices.ContainsFunc(e.Values, isValue):
+	case len(e.Values) > 0 && !slices.ContainsFunc(e.Values, isValue):
 		return fmt.Sprintf("%.80s is not among the device's values %.200s", value, fmt.Sprint(e.Values))
 	case slices.ContainsFunc(e.Presets, func(p struct{ Value float64 }) bool { return value.Equal(model.Float64(p.Value)) }):
 		return ""

@@ -1,6 +1,9 @@
 package mqtt
 
-import "banyan/model"
+import (
+	"banyan/internal/command"
+	"banyan/model"
+)
 
 var form = model.Form{
 	{Setting: "url", Basic: true, Example: "mqtts://broker.example.org"},
@@ -14,4 +17,5 @@ var form = model.Form{
 	{Setting: "password", Basic: true},
 	{Setting: "max_topics", Min: "1", Max: "20000"},
 	{Setting: "mqtt_version", Choices: []string{"auto", "5", "3.1.1", "3.1"}},
+	command.StrictControl,
 }

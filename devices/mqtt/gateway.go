@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/command"
 	"banyan/model"
 )
 
@@ -23,8 +24,8 @@ type GatewayConfig struct {
 	MaxDevices int
 	// Expire is how long a discovered value stays good without a new message; 0 is for ever.
 	Expire time.Duration
-	// Strict refuses a command outside the limits that its device declares.
-	Strict bool
+	// Strict says which risky commands are refused.
+	Strict command.Strictness
 	// OperateOutputs lets users with the right "operate" set the outputs of recognized devices.
 	OperateOutputs bool
 	// ProtectCommands requires the same right for publishing a command as for setting the variable.

@@ -15,7 +15,7 @@ sleeping: ""
 plain_data: ""
 ignore_topics: "homeassistant/#"
 operate_outputs: false
-strict_commands: false
+strict_commands: true
 client_certificate: ""
 client_key: ""
 insecure_skip_verify: false

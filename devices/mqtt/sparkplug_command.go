@@ -39,7 +39,7 @@ func (s *sparkplug) write(at []string, variable string, _ int, value model.Value
 	m.timestamp = now
 	p := payload{timestamp: now, metrics: []metric{m}}
 
-	o := setCommand{outgoing: outgoing{topic: topic, payload: p.encode()}, caution: b.limits.check(value)}
+	o := setCommand{outgoing: outgoing{topic: topic, payload: p.encode()}, outOfRange: b.limits.check(value)}
 	o.latest = func() (devices.Update, uint32) { return u.latest(b.name) }
 	encoded, _ := b.encode(value)   // it has just succeeded
 	o.wanted, _ = b.value(&encoded) // rounded as the metric's type requires

@@ -12,16 +12,16 @@ import (
 	"github.com/gopcua/opcua/ua"
 )
 
-// rangeTimeout is how long a command waits for a variable's limits, unless the device is strict.
-const rangeTimeout = time.Second
+// rangeTimeout is how long a command waits for a variable's limits, unless strict_commands is true.
+const rangeTimeout = 3 * time.Second
 
-// checkRange warns about a value outside the variable's current EURange, or rejects it if strict is set.
-func (s *session) checkRange(ctx context.Context, it *item, value model.Value, strict bool) error {
+// checkRange refuses a value outside the variable's current EURange, or warns of it.
+func (s *session) checkRange(ctx context.Context, it *item, value model.Value, strict command.Strictness) error {
 	raw, problem := it.point.Raw(value)
 	if numeric := problem == nil && value.Type() != model.TypeBool; !numeric {
 		return nil
 	}
-	if !strict {
+	if strict != command.RefuseRisky {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, rangeTimeout)
 		defer cancel()
@@ -40,7 +40,7 @@ func (s *session) checkRange(ctx context.Context, it *item, value model.Value, s
 	if nearest := min(max(raw, limits.Low), limits.High); nearly(it.point, scaled(it.point, nearest), scaled(it.point, raw)) {
 		return nil
 	}
-	return command.Caution(ctx, strict, fmt.Sprintf("%s is outside the device's limits of %.12g to %.12g", value, min(low, high), max(low, high)))
+	return command.OutOfRange(ctx, strict, fmt.Sprintf("%s is outside the device's limits of %.12g to %.12g", value, min(low, high), max(low, high)))
 }
 
 // rangeOf reads a variable's property EURange. It is zero if there is none.

@@ -33,9 +33,9 @@ func TestCommandContract(t *testing.T) {
 func TestCommandOutsideTheRange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fake{values: map[string]any{"Setpoint": float32(20), "Setpoint/EURange": ua.NewExtensionObject(&ua.Range{Low: 16, High: 30})}}
-		strict, lenient := f.start(t, setpoint, "strict_commands=true"), f.start(t, setpoint)
+		strict, lenient := f.start(t, setpoint), f.start(t, setpoint, "strict_commands=false")
 		if err := strict.Manager.Write(t.Context(), strict.ID, "setpoint", model.Float64(215)); model.KindOf(err) != model.KindInvalid {
-			t.Errorf("a strict device: %v", err)
+			t.Errorf("by default: %v", err)
 		}
 		f.locked(func() {
 			if f.values["Setpoint"] != float32(20) {

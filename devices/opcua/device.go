@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/command"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -25,7 +26,7 @@ type device struct {
 	maxNodes   int
 	interval   time.Duration
 	sourceTime bool
-	strict     bool
+	strict     command.Strictness
 	connect    func(context.Context) (*session, error)
 
 	// Only Stream uses these.

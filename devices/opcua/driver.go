@@ -70,8 +70,8 @@ var schema = &model.Schema{
 			Description: "PEM text of that certificate's private key, not encrypted."},
 		{Name: "source_time", Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
 			Description: "Whether source timestamps are right, so that values are stored at those times even if they come late or out of order."},
-		{Name: command.SettingStrict, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
-			Description: "Whether a value outside a variable's EURange is refused. Otherwise it is written with a warning."},
+		{Name: command.SettingStrict, Type: model.TypeBool, Right: model.RightConfigure,
+			Description: "Unless this is false, a value outside a variable's EURange is refused. True also refuses a value if the EURange cannot be read."},
 	},
 	Variables: []model.Variable{
 		variableSecurity:  {Name: "secured_by", Type: model.TypeString, Description: "The security policy and mode of the session."},
@@ -153,7 +153,7 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	dev := &device{
 		server: server{url: address, endpoint: endpoint}, shape: schema, connectLock: make(chan struct{}, 1),
 		interval: s["interval"].Duration(), maxNodes: int(s["max_nodes"].Int64()), sourceTime: s["source_time"].Bool(),
-		layout: layout{schemas: map[string]*model.Schema{}}, strict: s[command.SettingStrict].Bool(),
+		layout: layout{schemas: map[string]*model.Schema{}}, strict: command.StrictnessOf(s[command.SettingStrict]),
 	}
 	dev.connect = dev.server.connect
 	if err := dev.server.configure(s, d); err != nil {

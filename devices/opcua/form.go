@@ -1,6 +1,9 @@
 package opcua
 
-import "banyan/model"
+import (
+	"banyan/internal/command"
+	"banyan/model"
+)
 
 var form = model.Form{
 	{Setting: "url", Basic: true, Example: "opc.tcp://plc.example.org:4840"},
@@ -12,4 +15,5 @@ var form = model.Form{
 	{Setting: "max_nodes", Min: "1", Max: "20000"},
 	{Setting: "interval", Min: "10ms", Max: "10s"},
 	{Setting: "security_policy", Choices: []string{"auto", "Aes256_Sha256_RsaPss", "Basic256Sha256", "Aes128_Sha256_RsaOaep"}, Open: true},
+	command.StrictControl,
 }

@@ -13,4 +13,4 @@ ca: ""
 client_certificate: ""
 client_key: ""
 source_time: false
-strict_commands: false
+strict_commands: true

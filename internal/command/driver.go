@@ -79,22 +79,6 @@ func Warn(ctx context.Context, text string) {
 	From(ctx).update(func(t *Tracker) { t.report.Warnings = append(t.report.Warnings, text) })
 }
 
-// SettingStrict is the name of the device setting that turns a caution into a refusal.
-const SettingStrict = "strict_commands"
-
-// Caution warns of a risky command before it is written. If the device is strict, it returns the
-// refusal instead.
-func Caution(ctx context.Context, strict bool, text string) error {
-	if strict {
-		return &model.Error{
-			Kind: model.KindInvalid, Detail: "nothing was written: " + text,
-			Remedy: "the device's setting " + SettingStrict + " refuses such commands",
-		}
-	}
-	Warn(ctx, text)
-	return nil
-}
-
 // Compare returns the observation of a value that was read after a command. The driver decides
 // whether it matches, since only it knows the resolution. Before is the earlier value, or no value.
 func Compare(matches bool, before, found model.Value) Observation {

@@ -39,6 +39,8 @@ type Tracker struct {
 	report Report
 	check  Check
 	moving bool // by the latest observation
+
+	outOfRange string // see the method OutOfRange
 }
 
 type trackerKey struct{}

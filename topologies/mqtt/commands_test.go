@@ -11,7 +11,7 @@ import (
 
 func TestProtectedCommandsNeedWhatASetNeeds(t *testing.T) {
 	needs.Time(t)
-	s := single(t, "protect_commands=true")
+	s := single(t)
 	operator := s.connect(s.user("olga", topics+"/** operate"))
 	contains(t, operator.refusal("cmnd/plug/POWER", "ON"), "0x87", "olga needs configure on "+topics+"/cmnd/plug/POWER")
 	contains(t, operator.refusal("relay/rpc", `{"method":"Switch.Set"}`), "0x87")
@@ -22,7 +22,7 @@ func TestProtectedCommandsNeedWhatASetNeeds(t *testing.T) {
 
 func TestALockIsGuardedAtItsOwnContext(t *testing.T) {
 	needs.Time(t)
-	s := single(t)
+	s := single(t, "protect_commands=false")
 	const list = `[{"friendly_name":"door","ieee_address":"0x01","definition":{"exposes":[{"type":"lock"}]}}]`
 	s.connect(s.token("admin")).retain("z/bridge/devices", list)
 	token := s.user("ben", topics+"/z/door/** view", topics+"/** configure")
@@ -33,7 +33,7 @@ func TestALockIsGuardedAtItsOwnContext(t *testing.T) {
 
 func TestALockIsKnownUntilItIsForgotten(t *testing.T) {
 	needs.Time(t)
-	s := single(t)
+	s := single(t, "protect_commands=false")
 	const list = `[{"friendly_name":"door","ieee_address":"0x01","definition":{"exposes":[{"type":%q}]}}]`
 	token := s.user("olga", topics+"/** operate")
 	s.connect(token).retain("z/bridge/devices", fmt.Sprintf(list, "lock"))

@@ -329,6 +329,9 @@ func (h *Hub) Check(ctx context.Context, p *controller.Proposal) error {
 	if folder := folderOf(p.Tree, p.Path); p.Op == controller.OpCreate && !folder.Contains(p.Path.Parent()) {
 		return model.Errorf(model.KindInvalid, "a device must be below %s", folder)
 	}
+	if err := h.checkLock(p); err != nil {
+		return err
+	}
 	spec := devices.Spec{Path: p.Path, Settings: devices.Settings{}}
 	if p.At != nil {
 		spec.ID, spec.Settings = p.At.ID, settingsOf(p.At)

@@ -36,6 +36,28 @@ func (h *Hub) checkPermits(p *controller.Proposal) error {
 	return nil
 }
 
+// checkLock reserves a change of a driver's lock for the node's administrators; see devices.Locker.
+func (h *Hub) checkLock(p *controller.Proposal) error {
+	locker, ok := h.driver(p.Schema.Kind).(devices.Locker)
+	if !ok {
+		return nil
+	}
+	name := locker.LockSetting()
+	wasLocked := p.At != nil && p.At.SettingNamed(name).Bool()
+	if wasLocked == p.After(name).Bool() {
+		return nil
+	}
+
+	setting := access.Entity{Path: p.Path, Kind: p.Schema.Kind, Name: name, Sort: model.EntrySetting, Local: true}
+	if p.Rights.Decide(access.Question{Principal: p.By, Entity: setting, Need: model.RightAdminister, Acting: true}).Allowed {
+		return nil
+	}
+	return &model.Error{
+		Kind: model.KindDenied, Name: name, Detail: "changing it to or from true needs administer, at the device's own node",
+		Remedy: "ask an administrator there",
+	}
+}
+
 // changesSetting reports whether a proposal gives a setting of an existing context another value.
 func changesSetting(p *controller.Proposal, setting string) bool {
 	return !p.After(setting).Equal(p.At.SettingNamed(setting))

@@ -12,6 +12,7 @@ import (
 	"banyan/model"
 	"banyan/proto/modelv1"
 	"banyan/server/internal/core/audit"
+	"banyan/server/internal/core/senders"
 	"banyan/store"
 )
 
@@ -43,7 +44,21 @@ func (r *Router) runTracked(
 	if err == nil {
 		q.command = reportWire(tracker.Report())
 	}
+	if violation := tracker.OutOfRange(); violation != "" && !q.Confirm {
+		r.noteOutOfRange(who, q.Path, violation)
+	}
 	return results, err
+}
+
+// noteOutOfRange reports a refused value to the alert sender-problem, because a program or a corrective
+// action may ignore the error. A caller that waits for confirmation, as the console does, sees it.
+func (r *Router) noteOutOfRange(who access.Principal, path model.Path, violation string) {
+	if c, exists := r.tree.Lookup(path); exists {
+		r.senders.Note(c.ID, senders.Outcome{
+			To: path, Cause: fmt.Sprintf("%s (from %s)", violation, who.Chain), Partial: true, Command: true,
+			Hint: "Correct the value at its sender. Or, " + command.HintLimits + ".",
+		})
+	}
 }
 
 // reportWire encodes a report. It returns nil if the request was not a command.

@@ -37,6 +37,7 @@ type Explainer interface {
 // New makes a router with its durable request queue. Connect must be called before it is used.
 func New(cfg Config) *Router {
 	r := &Router{
+		senders:   cfg.Auth.Senders,
 		siteMoves: new(siteMoves),
 
 		node: cfg.Name, tree: cfg.Tree, policies: cfg.Auth.Policies, rules: cfg.Auth.Policies, Kinds: cfg.Kinds, part: cfg.Part,

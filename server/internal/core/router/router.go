@@ -13,6 +13,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/runas"
+	"banyan/server/internal/core/senders"
 	"banyan/tree"
 
 	"github.com/hashicorp/go-hclog"
@@ -56,6 +57,7 @@ type Router struct {
 	Now       func() time.Time
 	log       hclog.Logger
 	audit     *audit.Log
+	senders   *senders.Tracker
 	authors   *runas.Remote
 	Ledger    *requestQueue
 	sealer    *pki.Sealer

@@ -85,7 +85,7 @@ var schema = &model.Schema{
 		setting(mqtt.SettingPlainData, model.String(""),
 			"Topic filters, separated by commas, whose messages never mean that a device is offline. FILTER:online says so of that field only."),
 		setting(mqtt.SettingIgnore, model.String(mqtt.DefaultIgnored), "Topic filters, separated by commas, whose messages are passed on to subscribers but not discovered."),
-		setting(command.SettingStrict, model.Bool(false), "Refuse a value outside the limits that a device declares, instead of sending it with a warning."),
+		mqtt.StrictSetting,
 		{Name: mqtt.SettingOperateOutputs, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
 			Description: "Let the right operate set the outputs of Zigbee2MQTT, Tasmota and Shelly devices. The tokens of devices have that right too."},
 		setting(mqtt.SettingProtectCommands, model.Bool(true),
@@ -142,14 +142,15 @@ type options struct {
 	maxClients, maxDevices, maxPacket int
 	maxQueued, maxQueuedBytes         int
 	sessionExpiry                     time.Duration
-	strict, operateOutputs            bool
+	strict                            command.Strictness
+	operateOutputs                    bool
 	protectCommands, fitMemory        bool
 }
 
 // Open checks the settings. Nothing listens before Stream.
 func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	o := options{expire: s["expire"].Duration(), hostID: s["host_id"].Text(), anonymous: s[settingAnonymous].Text(), sessionExpiry: s["session_expiry"].Duration()}
-	o.strict = s[command.SettingStrict].Bool()
+	o.strict = command.StrictnessOf(s[command.SettingStrict])
 	o.operateOutputs = s[mqtt.SettingOperateOutputs].Bool()
 	o.protectCommands = s[mqtt.SettingProtectCommands].Bool()
 	o.fitMemory = s["fit_memory"].Bool()

@@ -1,6 +1,9 @@
 package broker
 
-import "banyan/model"
+import (
+	"banyan/internal/command"
+	"banyan/model"
+)
 
 var form = model.Form{
 	{Setting: "listen", Basic: true, Example: "127.0.0.1:1883"},
@@ -20,4 +23,5 @@ var form = model.Form{
 	{Setting: "max_queued", Min: "1", Max: "1000000"},
 	{Setting: "max_queued_bytes", Min: "1048576", Max: "1073741824", Unit: "bytes"},
 	{Setting: "session_expiry", Min: "1s", Max: "365d"},
+	command.StrictControl,
 }
