@@ -131,6 +131,7 @@ func TestCurrentReadingIsCountedOnce(t *testing.T) {
 	n := makeNode(t, "site")
 	createFromText(t, n.Node, "/profiles/logger", "device-profile", "source="+loggerProfile("unit: kWh"))
 	createFromText(t, n.Node, "/devices/m", "push", "profile=logger")
+	createFromText(t, n.Node, "/history/totals", "history-policy", "expect_corrections=true")
 	for i, at := range []time.Time{time.Now().Add(-time.Minute), time.Now().Add(2 * time.Second)} {
 		for _, v := range []int{10, 11, 11} {
 			sendAmounts(t, n.Node, "/devices/m", v, at)

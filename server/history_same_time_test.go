@@ -26,7 +26,7 @@ func sendBurst(t *testing.T, n *Node, at time.Time) {
 func TestSumOverReadingsOfOneTimeWarns(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
-	hq, site := startNode(t), makeUpgradedNode(t, "site", "0.3.0")
+	hq, site := startNode(t), makeNode(t, "site")
 	createFromText(t, site.Node, "/history/old", "history-policy", "retention=30d") // it does not decide
 	at := loggerDay.Add(time.Hour)
 	sendBurst(t, site.Node, at)
@@ -72,6 +72,7 @@ func TestSenderThatReplacesItsReadingsRaisesAnAlert(t *testing.T) {
 	t.Parallel()
 	n := makeNode(t, "site")
 	n.set("/alerts/history-overwritten", "delay", model.Duration(0))
+	createFromText(t, n.Node, "/history/totals", "history-policy", "same_time=replace")
 	at := time.Now().Add(-time.Hour)
 	sendBurst(t, n.Node, at)
 	waitForAmount(t, n.Node, "sum_over_time(amount[1m])", at.Add(time.Second), "5")
@@ -87,7 +88,7 @@ func TestSenderThatReplacesItsReadingsRaisesAnAlert(t *testing.T) {
 		t.Error("doctor must name the variable to those who may see it, and to nobody else")
 	}
 
-	createFromText(t, n.Node, "/history/totals", "history-policy", "expect_corrections=true")
+	n.set("/history/totals", "expect_corrections", model.Bool(true))
 	n.until("the alert clears", func() bool { return !n.alertsOf("history-overwritten", "") })
 }
 
@@ -97,6 +98,7 @@ func TestNewAlertStartsNoTaskAfterAnUpgrade(t *testing.T) {
 	n := makeUpgradedNode(t, "site", "0.4.0", store.Remove{Target: store.At(model.MustPath("/alerts/history-overwritten"))})
 	createFromText(t, n.Node, "/tasks/any", "task", "on_alert=/alerts/**", "script=pass")
 	n.set("/alerts/history-overwritten", "delay", model.Duration(0))
+	createFromText(t, n.Node, "/history/totals", "history-policy", "same_time=replace")
 	sendBurst(t, n.Node, time.Now().Add(-time.Second))
 	n.until("the new alert is raised", func() bool { return n.alertsOf("history-overwritten", "same_time=keep") })
 

@@ -66,6 +66,7 @@ func TestRedeliveryDoesNotUndoACorrection(t *testing.T) {
 	t.Parallel()
 	s := at(t, simulate(t, "network: one\nnodes: {plant: {}}"), "plant")
 	s.create("/profiles/meter", "device-profile", "source=kind: mqtt\noptions: {time: $.ts}\npoints:\n  v: {topic: m, path: $.v, expire: 1h}\n")
+	s.create("/history/totals", "history-policy", "expect_corrections=true")
 	s.addBroker("profiles=meter")
 	plain, err := net.Dial("tcp", s.addresses["mqtt"])
 	check(t, err)

@@ -45,8 +45,9 @@ func (e *evidence) keptSameTime() bool {
 }
 
 func (e *evidence) policyKeptSameTime(policy *tree.Context) bool {
-	byDefault := defaultOf(policy.Schema, "same_time").Text()
-	return e.keptSameTime() && (byDefault == "" || byDefault == "keep")
+	byDefault := defaultOf(policy.Schema, "same_time")
+	isMigrated := byDefault.IsNone() && policy.Schema.SettingIndex("same_time") >= 0
+	return e.keptSameTime() && !isMigrated && byDefault.Text() != "replace"
 }
 
 // policyForSameTime adds a policy for the variables that had none. Its name sorts after those of other

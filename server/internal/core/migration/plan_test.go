@@ -95,6 +95,7 @@ func TestWhatIsWritten(t *testing.T) {
 		{evidenceOf("0.2.0 0.7.0"), stored(t, "node", "prometheus_names:true", "relay_upgrades:true"), ""},
 
 		{evidenceOf("0.3.0"), stored(t, "history-policy"), "same_time=keep"},
+		{evidenceOf("0.3.0 0.7.0"), stored(t, "history-policy", "same_time"), ""},
 		{evidenceOf("0.3.0 0.4.0"), stored(t, "history-policy", "same_time:replace"), ""},
 
 		{evidenceOf("0.2.0 0.6.0"), stored(t, "checks", "notify:true=false", "notify_new:true"), "-notify"},

@@ -43,8 +43,9 @@ var policySchema = model.Schema{
 		setting("deadband", model.Float64(0), "A number is recorded only if it differs from the last recorded one by more than this; 0 records all."),
 		setting("retention", model.Duration(0), "How long samples are stored; 0 for as long as they fit."),
 		setting("rollup_retention", model.Duration(0), "How long rollups are stored, and at least as long as their samples; 0 for as long as they fit."),
-		setting(settingSameTime, model.String(sameTimeReplace), "What another value for the time of a stored reading does: replace it, as a correction, or keep both, for senders with coarse clocks."),
-		setting("expect_corrections", model.Bool(false), "Whether senders replace their readings within seconds on purpose, so that this raises no alert."),
+		{Name: settingSameTime, Type: model.TypeString, Right: model.RightConfigure,
+			Description: "What another value for the time of a stored reading does: replace it, as a correction, or keep both, for senders with coarse clocks. Without a value, both are kept if they arrive within 10 seconds, and a later one replaces."},
+		setting("expect_corrections", model.Bool(false), "Whether senders replace their readings within seconds on purpose. Such readings then replace the stored ones unless same_time is keep, and raise no alert."),
 		setting("expected_interval", model.String("auto"), "How often a reading is due, like 15m, so that sums can tell when one is missing; auto learns it, and none is for irregular readings."),
 		setting(settingRoundRates, model.Bool(false), "Whether the rates that the node derives from counters are recorded with four significant digits, which saves disk space and writes. Counters, readings and live values stay exact."),
 	},
@@ -75,7 +76,7 @@ type selection struct {
 }
 
 // defaultPolicy applies where no other does.
-var defaultPolicy = policy{Rule: archive.Rule{Record: true}, selection: selection{
+var defaultPolicy = policy{Rule: archive.Rule{Record: true, KeepsPrompt: true, DoubtsSameTime: true}, selection: selection{
 	paths: []model.Pattern{model.MustPattern("/devices/**"), model.MustPattern("/models/**"), model.MustPattern("/tenants/*/devices/**")}, variables: []string{"*"},
 }}
 
@@ -113,6 +114,8 @@ func policyOf(setting func(string) model.Value) (p policy, err error) {
 	sameTime := setting(settingSameTime).Text()
 	p.KeepsSameTime = sameTime == sameTimeKeep
 	p.ExpectsCorrections = setting("expect_corrections").Bool()
+	p.KeepsPrompt = sameTime == "" && !p.ExpectsCorrections
+	p.DoubtsSameTime = p.KeepsPrompt
 
 	switch p.selection, err = selectionOf(setting); {
 	case err != nil:

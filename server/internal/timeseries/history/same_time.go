@@ -15,7 +15,7 @@ const (
 // SameTimeHint tells the user how to resolve the warning for a sum over readings that share a time.
 const SameTimeHint = "give the variable a history-policy with same_time=replace if its sender corrects readings, or same_time=keep if each one counts"
 
-const burstHint = "add a history-policy with same_time=keep to store each reading, or expect_corrections=true if these are corrections"
+const burstHint = "give their history-policy same_time=keep to store each reading, or expect_corrections=true if these are corrections"
 
 // maxNamedBursts is how many variables doctor names.
 const maxNamedBursts = 10

@@ -71,8 +71,11 @@ type Rule struct {
 	// KeepsSameTime keeps all readings that share a timestamp, so that none corrects another. It is
 	// for senders with coarse clocks.
 	KeepsSameTime bool
-	// DoubtsSameTime is also set if KeepsSameTime is only a default and not a user's choice. Some
-	// of those readings may then really be corrections.
+	// KeepsPrompt keeps such a reading only if it arrives within seconds of the other. A later one is
+	// a correction.
+	KeepsPrompt bool
+	// DoubtsSameTime is set if readings are kept by default and not by a user's choice. Some of them
+	// may then really be corrections.
 	DoubtsSameTime bool
 	// ExpectsCorrections keeps a series out of Bursts.
 	ExpectsCorrections bool

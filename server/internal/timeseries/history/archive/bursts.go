@@ -23,17 +23,30 @@ const (
 )
 
 // arrival holds the arrival time and the timestamp of the last reading that may correct another.
-// Both are truncated to keep a series small. A rare false match only adds one to a count.
+// Both are truncated to keep a series small. After a rare false match, a correction is stored beside
+// its reading.
 type arrival struct {
-	second, time uint16
+	second, time uint16 // second has the result for that reading in promptBit
 }
 
-// next notes a reading, and reports whether it promptly follows another with the same time.
-func (a *arrival) next(readingTime, now int64) (prompt bool) {
+const promptBit = 1 << 15
+
+// next notes a reading, and reports whether a stored one with its time can only have arrived seconds
+// ago. nth is as in fill.Claim: readings of one message with the same time get the same result.
+func (a *arrival) next(readingTime int64, nth int32, now int64) (prompt bool) {
 	const prime = 65521 // so that round times do not share a remainder
 	before := *a
-	*a = arrival{second: uint16(now / 1000), time: uint16(readingTime % prime)}
-	return a.time == before.time && a.second-before.second <= promptSeconds
+	*a = arrival{second: uint16(now/1000) &^ promptBit, time: uint16(readingTime % prime)}
+
+	follows := a.time == before.time && (a.second-before.second)&^promptBit <= promptSeconds
+	if nth > 0 {
+		follows = follows && before.second&promptBit != 0
+	}
+	isRecent := readingTime <= now && now-readingTime <= promptSeconds*1000 // even if others came between
+	if follows || isRecent {
+		a.second |= promptBit
+	}
+	return follows || isRecent
 }
 
 // replacements counts the readings of a series that were replaced promptly.
@@ -70,7 +83,7 @@ func (a *Archive) Bursts() (keys []Key) {
 	settings, now := a.settings.Load(), a.now()
 	for key, b := range counted {
 		switch rule := settings.RuleOf(key); {
-		case rule.KeepsSameTime, rule.ExpectsCorrections, !rule.Record, now-b.last > burstMemory:
+		case rule.KeepsSameTime, rule.KeepsPrompt, rule.ExpectsCorrections, !rule.Record, now-b.last > burstMemory:
 			over = append(over, key)
 		case b.replaced >= burstReplacements:
 			keys = append(keys, key)
@@ -88,7 +101,7 @@ func (a *Archive) Bursts() (keys []Key) {
 }
 
 // doubtfulSameTime returns Result.SameTime for ordered points. Readings that share a time are stored a
-// millisecond apart, as an older release stored them too.
+// millisecond apart.
 func (a *Archive) doubtfulSameTime(key Key, points []Point) int64 {
 	isMetric := key.Via == disk.ViaReceiver || key.Kind == devices.KindScraped || key.Kind == devices.KindScrapeTarget
 	if isMetric { // a second value for a time has always been rejected

@@ -1,9 +1,12 @@
 package archive
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive/codec"
 )
 
 func TestPromptReplacementsAreABurst(t *testing.T) {
@@ -75,6 +78,83 @@ func TestUndecidedRuleKeepsABurstAndDoubtsIt(t *testing.T) {
 		s.rule.DoubtsSameTime = false
 		if got := s.result(measured, always).SameTime; got != 0 {
 			t.Errorf("%d ms old: a chosen rule is doubted at %d", age, got)
+		}
+	}
+}
+
+func TestPromptReadingsAreKeptAndLaterOnesCorrect(t *testing.T) {
+	for _, c := range []struct{ first, later, want string }{
+		{"1 2 3 4 5", "", "1 2 3 4 5"},
+		{"1 1 2 2", "", "1 2"},
+		{"1 2 r1", "", "1 2"},
+		{"1 2", "1 2", "1 2"},
+		{"1+2 1+2", "", "1 2"},
+		{"1+2 3+4", "", "1 2 3 4"},
+		{"1", "2", "2"},
+		{"1", "2 r1", "2"},
+		{"1+2", "3+4", "3 4"},
+	} {
+		for _, age := range []int64{1000, Hour} {
+			s := newSender(t)
+			s.clock.Add(5000)
+			s.rule.KeepsPrompt = true
+			at := s.now() - age
+			s.tell(at, c.first)
+			s.clock.Add(15_000)
+			s.tell(at, c.later)
+			if got := s.readings(); got != c.want || len(s.Bursts()) > 0 {
+				t.Errorf("%q, then %q, %d ms old: history has %s, and the bursts %v", c.first, c.later, age, got, s.Bursts())
+			}
+		}
+	}
+}
+
+// readings returns the values that a sum counts.
+func (s *sender) readings() string {
+	var got []string
+	var previous Point
+	for _, p := range s.all(measured.Type, 3) {
+		if p.Good() && previous.Code != codec.CodeRepeat {
+			got = append(got, fmt.Sprint(p.Number(measured.Type)))
+		}
+		previous = p
+	}
+	return strings.Join(got, " ")
+}
+
+func TestPromptReadingsAreKeptOutOfOrder(t *testing.T) {
+	s := newSender(t)
+	s.clock.Add(5000)
+	s.rule.KeepsPrompt = true
+	s.tell(s.now()-2000, "1")
+	s.tell(s.now()-1000, "3")
+	s.tell(s.now()-2000, "2")
+	if got := s.readings(); got != "1 2 3" {
+		t.Errorf("history has %s", got)
+	}
+}
+
+func TestRepeatedLiveValueHoldsAgainButIsNoReading(t *testing.T) {
+	s := newSender(t)
+	s.clock.Add(5000)
+	s.rule.KeepsPrompt = true
+	at := s.now() - 1000
+	s.tell(at, "1 2 1")
+	held := s.result(measured, Range{From: at + 100, Until: at + 101, Limit: 1}).Points
+	if got := s.readings(); got != "1 2" || !held[0].Good() || held[0].Number(measured.Type) != 1 {
+		t.Errorf("history has %s, and %v holds", got, held)
+	}
+}
+
+func TestEarlierReadingOfATimeCountsAsReplaced(t *testing.T) {
+	s := newSender(t)
+	s.clock.Add(5000)
+	s.rule.KeepsPrompt = true
+	at := s.now() - 1000
+	s.tell(at, "1 2")
+	for value, want := range map[float64]bool{1: true, 2: false, 3: false} {
+		if got, err := s.WasReplaced(t.Context(), measured, sampleAt(at, value)); err != nil || got != want {
+			t.Errorf("%v: %t, %v", value, got, err)
 		}
 	}
 }

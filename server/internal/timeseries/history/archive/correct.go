@@ -9,7 +9,8 @@ import (
 	"banyan/server/internal/timeseries/history/archive/fill"
 )
 
-// WasReplaced reports whether a sample has been stored, and corrected since.
+// WasReplaced reports whether a sample has been stored, and has since been corrected, or followed by
+// another with the same time.
 func (a *Archive) WasReplaced(ctx context.Context, key Key, p Point) (replaced bool, err error) {
 	err = a.withViews(ctx, []Key{key}, func(views []disk.View) error {
 		if err := views[0].Load(ctx, nil, p.Time); err != nil {
@@ -17,9 +18,31 @@ func (a *Archive) WasReplaced(ctx context.Context, key Key, p Point) (replaced b
 		}
 		found, err := views[0].Corrections(ctx, p.Time, p.Time+1)
 		replaced = len(found) > 0 && found[0].Replaced(p, key.Type)
+		if err == nil && !replaced {
+			replaced, err = isFollowed(ctx, &views[0], p)
+		}
 		return err
 	})
 	return replaced, err
+}
+
+// isFollowed reports whether a sample is among those that are stored a millisecond apart from its time
+// on, and the last of them differs from it.
+func isFollowed(ctx context.Context, v *disk.View, p Point) (followed bool, err error) {
+	next, isStored := p.Time, false
+	err = v.Scan(ctx, p.Time, p.Time+maxLead, func(stored Point) bool {
+		if stored.Time < next {
+			return true
+		}
+		if stored.Time > next || stored.IsGap() || stored.Silent() {
+			return false
+		}
+		next++
+		isStored = isStored || stored.SameAs(p)
+		followed = isStored && !stored.SameAs(p)
+		return true
+	})
+	return followed, err
 }
 
 // InsertCopied is Insert for points that were read from the variable's owner. They replace what the

@@ -15,8 +15,10 @@ type Claim struct {
 	Yields bool
 	// Redelivered is set if its message may have been accepted before, and corrected since.
 	Redelivered bool
-	// Prompt is set if the reading before it had the same time, and came only seconds earlier.
+	// Prompt is set if a sample with the same time has arrived only seconds earlier.
 	Prompt bool
+	// Adds is also set if that sample stays, and the reading is stored beside it unless it is a repeat.
+	Adds bool
 	// Source is its exact time. Readings within one millisecond are distinct if that differs.
 	Source model.Time
 	// Nth is how many earlier readings of the variable in the same message have this time. Of is how
@@ -41,12 +43,15 @@ func (f *Filling) correct(r *Reading) bool {
 		return true
 	}
 
+	own := r.Time
 	r.Time = at
 	old, last := f.taken[at], f.lastCorrection(at)
 	switch {
 	case old.SameAs(r.Point):
 	case r.Redelivered && last.Replaced(r.Point, f.Type):
 		r.Point = old
+	case r.Adds:
+		r.Time = own
 	default:
 		if f.corrected == nil {
 			f.corrected = map[int64]codec.Correction{}
@@ -58,6 +63,31 @@ func (f *Filling) correct(r *Reading) bool {
 		}
 	}
 	return true
+}
+
+// resumed returns the points that make a live value hold again, if it repeats a sample that others
+// with the same time have followed, as for a door that opens, closes and opens. The mark keeps the
+// repeat out of sums.
+func (f *Filling) resumed(r Reading) []Reading {
+	if !r.Adds || !r.Live || r.Redelivered || r.Yields || !r.Good() {
+		return nil
+	}
+	var last codec.Point
+	for p, more := f.taken[r.Time]; more; p, more = f.taken[p.Time+1] {
+		last = p
+	}
+	if last.SameAs(r.Point) {
+		return nil
+	}
+
+	mark := r
+	mark.Code = codec.CodeRepeat
+	mark.Time = last.Time + 1
+	r.Time = last.Time + 2
+	r.Until = max(r.Until, r.Time+1)
+	mark.Until = r.Until
+	f.Fresh += 2
+	return []Reading{mark, r}
 }
 
 // target returns the time of the sample that a reading corrects. Distinct readings with the same time

@@ -79,6 +79,10 @@ func (f *Filling) Place(readings []Reading) (placed []Reading) {
 		}
 	}
 
+	if len(readings) > 0 {
+		placed = append(placed, f.resumed(readings[len(readings)-1])...)
+	}
+
 	rank := func(r Reading) int64 { // of several with the same time, the lowest rank is kept
 		if r.IsGap() {
 			return 0
