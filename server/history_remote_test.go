@@ -256,7 +256,10 @@ func TestPushedMetrics(t *testing.T) {
 
 	(&linkedNode{Node: n.Node, t: t}).set("/metrics/default", "stale_after", model.Duration(time.Second))
 	(&linkedNode{Node: n.Node, t: t}).set("/metrics/default", "forget_after", model.Duration(time.Second))
-	waittest.Until(t, "a silent series is forgotten", func() bool { return query("by_http", start) == "[]" })
+	waittest.Until(t, "a silent series is forgotten", func() bool {
+		series, _ := n.Tree().Children(model.MustPath("/metrics/default/by_http"), "", 1)
+		return len(series) == 0
+	})
 	n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/metrics/default")})
 }
 

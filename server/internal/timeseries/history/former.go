@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -12,10 +11,12 @@ import (
 	"banyan/access"
 	"banyan/internal/backoff"
 	"banyan/internal/idmap"
+	"banyan/internal/memlimit"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/timeseries/history/archive"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -24,7 +25,8 @@ const (
 	// spaceFormer has a record for each removed context that had a label or tags, own or inherited,
 	// by its path. Records are in backups and on all members of a cluster.
 	spaceFormer = "history-removed"
-	// maxFormer bounds the records. Those of the contexts that were removed first are deleted.
+	// maxFormer bounds the records, except those of pushed series; see maxForgotten. Those of the
+	// contexts that were removed first are deleted.
 	maxFormer       = 50_000
 	formerPerCommit = 200
 )
@@ -39,6 +41,8 @@ type formerContext struct {
 	// Of a scraped series.
 	Metric string `json:"metric,omitempty"`
 	Labels string `json:"labels,omitempty"`
+
+	Pushed *forgottenSeries `json:"pushed,omitempty"`
 }
 
 // formerAncestor is a context from which a removed one inherited tags. They are not merged, because a
@@ -61,22 +65,24 @@ func (a formerAncestor) appendTo(above []*tree.Context, root, below model.Path) 
 
 // formerContexts keeps the labels and tags of removed contexts, whose history outlives them.
 type formerContexts struct {
-	present idmap.Map[*description]     // only observe uses present and tagged
-	tagged  map[model.Path]*description // the present contexts that have tags
 	changed chan struct{}
 
-	mu      sync.Mutex               // guards the fields below
-	known   map[string]formerContext // by path
+	mu      sync.Mutex // guards the fields below
+	present idmap.Map[*description]
+	tagged  map[model.Path]*description // the present contexts that have tags
+	known   map[string]formerContext    // by path
 	unsaved map[string]bool
 	loaded  bool
 }
 
-// description holds the label and the tags of an existing context. There is one for each scraped series.
+// description holds the label and the tags of an existing context. There is one for each scraped
+// or pushed series.
 type description struct {
 	path          model.Path
 	schema        *model.Schema
 	label, labels string
 	tags          model.Tags
+	settings      []model.Value // of a pushed series
 }
 
 // above returns the contexts from which a path inherits tags.
@@ -100,11 +106,18 @@ func (f *formerContexts) forget(id model.ContextID) {
 // note remembers a context if it has a label or tags, which its history would otherwise lose.
 func (f *formerContexts) note(c *tree.Context) {
 	tags := proto.TagsOf(c.Extra)
-	if len(tags) == 0 && (c.Label == "" || len(c.Schema.Variables) == 0) {
+	isPushed := c.Schema.Kind == archive.KindReceived
+	hasLabel := c.Label != "" && len(c.Schema.Variables) > 0
+	if len(tags) == 0 && !hasLabel && !isPushed {
 		return
 	}
 
-	d := &description{c.Path, c.Schema, c.Label, seriesText(c), tags}
+	d := &description{path: c.Path, schema: c.Schema, label: c.Label, tags: tags}
+	if isPushed {
+		d.settings = c.Settings
+	} else {
+		d.labels = seriesText(c)
+	}
 	f.present.Set(c.ID, d)
 	if len(tags) > 0 {
 		f.tagged[c.Path] = d
@@ -114,13 +127,25 @@ func (f *formerContexts) note(c *tree.Context) {
 }
 
 // record returns the record for a context that is being removed, without the time of removal.
-func (f *formerContexts) record(gone *tree.Tombstone) formerContext {
-	was := formerContext{ID: gone.ID.String(), Above: f.above(gone.Path)}
-	if d := f.present.Get(gone.ID); d != nil {
+func (f *formerContexts) record(id model.ContextID, path model.Path) formerContext {
+	was := formerContext{ID: id.String(), Above: f.above(path)}
+	if d := f.present.Get(id); d != nil {
 		was.Label, was.Tags = d.label, d.tags
 		was.Metric, was.Labels = MetricName(d.schema), d.labels
+		was.Pushed = forgottenOf(&tree.Context{Schema: d.schema, Settings: d.settings})
 	}
 	return was
+}
+
+// recordOf returns the record of a removed context. A query can find a pushed series gone before
+// noteFormer has seen it go, and must not leave it out meanwhile.
+func (f *formerContexts) recordOf(c *tree.Context) (was formerContext, found bool) {
+	if c.Schema.Kind == archive.KindReceived && f.present.Get(c.ID) != nil {
+		return f.record(c.ID, c.Path), true
+	}
+	was, found = f.known[c.Path.String()]
+	// A pushed series that returns has the same path, and may still be stored under its earlier ID.
+	return was, found && (was.ID == c.ID.String() || was.Pushed != nil && c.Schema.Kind == archive.KindReceived)
 }
 
 // noteFormer tracks the labels and tags of own contexts, and creates the record when one is removed.
@@ -134,10 +159,11 @@ func (h *History) noteFormer(changed []tree.Context, removed []tree.Tombstone) {
 		moved[changed[i].ID] = true
 	}
 	for _, gone := range removed {
-		if moved[gone.ID] || !hasPast(gone.Kind) || !h.archive.Reaches(gone.Path) {
+		isRecorded := gone.Kind == archive.KindReceived || hasPast(gone.Kind) && h.archive.Reaches(gone.Path)
+		if moved[gone.ID] || !isRecorded {
 			continue
 		}
-		if was := f.record(&gone); was.Label != "" || len(was.Tags)+len(was.Above) > 0 {
+		if was := f.record(gone.ID, gone.Path); was.Label != "" || was.Pushed != nil || len(was.Tags)+len(was.Above) > 0 {
 			path := gone.Path.String()
 			was.Removed = h.cfg.Now().UnixMilli()
 			f.known[path], f.unsaved[path] = was, true
@@ -182,13 +208,18 @@ func (h *History) describeRemoved(ctx context.Context, list []Removed) error {
 	h.former.mu.Lock()
 	defer h.former.mu.Unlock()
 	err := h.loadFormer(ctx)
+	schemas := forgottenSchemas{}
 	for i := range list {
 		r := &list[i]
 		if i > 0 && r.Context == list[i-1].Context {
 			r.Above = list[i-1].Above
-		} else if was, has := h.former.known[r.Context.Path.String()]; has && was.ID == r.Context.ID.String() {
+		} else if was, has := h.former.recordOf(r.Context); has {
 			describe(r.Context, was.Label, was.Tags)
-			describeSeries(r.Context, was.Metric, was.Labels)
+			if was.Pushed != nil {
+				schemas.describe(r.Context, was.Metric, was.Pushed)
+			} else {
+				describeSeries(r.Context, was.Metric, was.Labels)
+			}
 			for _, a := range was.Above {
 				r.Above = a.appendTo(r.Above, model.Root, r.Context.Path)
 			}
@@ -216,7 +247,7 @@ func (h *History) addDescriptions(who access.Principal, root model.Path, page *l
 			wire.Label = c.Label
 			wire.Tags = proto.TagsOf(c.Extra).Encode()
 			size += len(c.Label) + len(c.Extra)
-			wire.Metric = MetricName(c.Schema)
+			wire.Metric = cmp.Or(StandardName(c.Schema), MetricName(c.Schema))
 			wire.MetricLabels = seriesText(c)
 			size += len(wire.GetMetric()) + len(wire.GetMetricLabels())
 			for _, a := range found[i].Above {
@@ -286,18 +317,45 @@ func (h *History) unsavedFormer(ctx context.Context) (changes []store.Change, er
 	if err := h.loadFormer(ctx); err != nil {
 		return nil, err
 	}
-	if surplus := len(f.known) - maxFormer; surplus > 0 {
-		paths := slices.SortedFunc(maps.Keys(f.known), func(a, b string) int { return cmp.Compare(f.known[a].Removed, f.known[b].Removed) })
-		for _, path := range paths[:surplus] {
-			delete(f.known, path)
-			delete(f.unsaved, path)
-			changes = append(changes, store.DeleteRecord{Space: spaceFormer, Key: path})
-		}
-	}
+	f.trim(false, maxFormer)
+	f.trim(true, maxForgotten(memlimit.Size()))
+
 	for path := range f.unsaved {
-		value, _ := json.Marshal(f.known[path]) // it has only texts and a number
+		was, known := f.known[path]
+		if !known {
+			changes = append(changes, store.DeleteRecord{Space: spaceFormer, Key: path})
+			continue
+		}
+		value, _ := json.Marshal(was) // it has only texts and a number
 		changes = append(changes, store.PutRecord{Space: spaceFormer, Key: path, Value: value})
 	}
 	clear(f.unsaved)
 	return changes, nil
+}
+
+// trim drops the oldest records beyond a limit, either of pushed series or of all other contexts.
+func (f *formerContexts) trim(pushed bool, limit int) {
+	if len(f.known) <= limit {
+		return
+	}
+	var paths []string
+	for path, was := range f.known {
+		if (was.Pushed != nil) == pushed {
+			paths = append(paths, path)
+		}
+	}
+	if len(paths) <= limit {
+		return
+	}
+
+	slices.SortFunc(paths, func(a, b string) int { return cmp.Compare(f.known[a].Removed, f.known[b].Removed) })
+	for _, path := range paths[:len(paths)-limit] {
+		f.drop(path)
+	}
+}
+
+// drop removes a record, and has runFormer delete it.
+func (f *formerContexts) drop(path string) {
+	delete(f.known, path)
+	f.unsaved[path] = true
 }

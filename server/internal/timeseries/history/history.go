@@ -149,6 +149,7 @@ func (h *History) Module() controller.Module {
 		Tasks: []controller.Task{
 			{Name: "history", Run: h.runArchive}, {Name: "history-jobs", Run: h.runJobs}, {Name: "history-recent", Run: h.recent.Run},
 			{Name: "history-status", Run: h.runStatus}, {Name: "history-forecast", Run: h.runForecasts}, {Name: "history-removed", Run: h.runFormer},
+			{Name: "history-forgotten", Run: h.runForgotten},
 			{Name: "history-origin", Run: h.runOrigin}, {Name: "history-moves", Run: h.runMoves},
 		},
 		Metrics: append(h.metrics(), h.storageMetrics()...),

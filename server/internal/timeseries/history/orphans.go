@@ -105,7 +105,7 @@ func (h *History) findOrphans(ctx context.Context, old *orphanList) (*orphanList
 	var unlinked []archive.Key
 	byMount := map[*links.Mount][]archive.Key{}
 	for _, key := range keys {
-		copied := rules.match(key.Address) != nil && hasPast(key.Kind)
+		copied := rules.match(key.Address) != nil && canBeOrphaned(key.Kind)
 		if !copied || inRemoteTenant(key.Path) || h.withheldBy(key) != 0 {
 			continue
 		}

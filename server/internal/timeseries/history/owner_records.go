@@ -113,7 +113,7 @@ func (h *History) currentOwners() map[model.NodeID]*ownerRecord {
 	var device model.Path // the last device visited; its parts follow it directly
 	h.cfg.Tree.Walk(model.Root, reached, func(c *tree.Context) bool {
 		kind := c.Schema.Kind
-		if controller.Own(c) || !hasPast(kind) {
+		if controller.Own(c) || !canBeOrphaned(kind) {
 			return true
 		}
 		owner := h.Owner(c)

@@ -93,11 +93,13 @@ func (l *removedList) markStale(path model.Path, since staleSince) {
 	}
 }
 
-// hasPast reports whether the removal of a context of this kind can leave series behind. The labels
-// of a pushed series go with its context, and open alerts come and go all the time.
-func hasPast(kind string) bool {
-	return kind != archive.KindReceived && kind != access.KindOpenAlert && !access.OfIncident(kind)
-}
+// hasPast reports whether the removal of a context of this kind can leave series behind. Open alerts
+// come and go all the time.
+func hasPast(kind string) bool { return kind != access.KindOpenAlert && !access.OfIncident(kind) }
+
+// canBeOrphaned reports whether the copy of a series of this kind stays readable without its owner.
+// Only the owner stores the labels of a pushed series.
+func canBeOrphaned(kind string) bool { return hasPast(kind) && kind != archive.KindReceived }
 
 // removedListsAt returns the lists that may have series at or below a path.
 func (h *History) removedListsAt(below model.Path) (found []*removedList) {
@@ -134,7 +136,7 @@ func (h *History) noteRemovals() {
 	all := &h.removed
 	d := h.cfg.Tree.ChangesOf(all.change, maxChanges,
 		func(c *tree.Context) bool {
-			return hasPast(c.Schema.Kind)
+			return hasPast(c.Schema.Kind) && c.Schema.Kind != archive.KindReceived // which never loses its variable
 		},
 		func(t *tree.Tombstone) bool { return hasPast(t.Kind) })
 	now := staleSince{time.Now(), d.Head}
@@ -338,7 +340,7 @@ func (h *History) ownRemoved(ctx context.Context, paths []model.Path) (found []R
 			return nil, err
 		}
 		for _, e := range ended {
-			if e.Key.Via == "" {
+			if !e.Key.IsCopy() {
 				found = appendRemoved(found, e, nil)
 			}
 		}

@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// An ended series keeps its context, which holds its labels, until forget_after. To bound
+	// An ended series keeps its context until forget_after. To bound
 	// memory, a receiver has at most endedFactor times max_series contexts, and never more than
 	// maxContexts.
 	endedFactor, maxContexts = 25, 1_000_000

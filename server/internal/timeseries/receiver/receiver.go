@@ -35,7 +35,7 @@ var schema = model.Schema{
 		{Name: "max_series", Type: model.TypeInt64, Default: model.Int64(20_000), Right: model.RightConfigure, Description: "Samples of further series are rejected. Series that have ended do not count."},
 		{Name: "stale_after", Type: model.TypeDuration, Default: model.Duration(5 * time.Minute), Right: model.RightConfigure, Description: "How long a sample is valid."},
 		{Name: "forget_after", Type: model.TypeDuration, Default: model.Duration(30 * 24 * time.Hour), Right: model.RightConfigure,
-			Description: "A series without samples for so long is removed, and its history can no longer be read."},
+			Description: "A series without samples for so long is removed from the tree. Its history stays readable."},
 		{Name: settingStandard, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
 			Description: "Whether OTLP metrics get unit suffixes, scope labels and target_info, and pushed metrics their help and types."},
 		{Name: settingExtended, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,

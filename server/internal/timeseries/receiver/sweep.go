@@ -2,8 +2,10 @@ package receiver
 
 import (
 	"context"
+	"time"
 
 	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -18,8 +20,11 @@ func (x *index) sweep(ctx context.Context, receiver *tree.Context) error {
 	}
 	var live tree.Batch
 	var removals []store.Change
+	var forgotten []archive.Key
 	now := x.cfg.Now().UnixMilli()
-	forget := x.cfg.Cutoff(receiver.SettingNamed("forget_after").Duration()).UnixMilli()
+	// Series are forgotten in batches, since each removal makes queries list the removed series again.
+	after := receiver.SettingNamed("forget_after").Duration()
+	forget := x.cfg.Cutoff(after).Truncate(min(after/100, time.Hour)).UnixMilli()
 	x.expire(now)
 	x.pruneStreams(now)
 	for key, s := range x.series {
@@ -29,6 +34,7 @@ func (x *index) sweep(ctx context.Context, receiver *tree.Context) error {
 		}
 		if s.seen < forget && len(removals) < perCommit {
 			removals = append(removals, store.Remove{Target: store.ByID(s.key.Context)})
+			forgotten = append(forgotten, s.key)
 			x.setActive(s, false)
 			x.unregister(key)
 			delete(x.series, key)
@@ -44,6 +50,9 @@ func (x *index) sweep(ctx context.Context, receiver *tree.Context) error {
 			return err
 		}
 		return x.storeLeftOut(ctx, receiver, now)
+	}
+	if err := x.cfg.Archive.Release(ctx, forgotten); err != nil { // a full disk must not keep series in memory
+		x.cfg.Log.Warn("cannot compact the history of silent series", "receiver", receiver.Path, "error", err)
 	}
 	err := x.commit(ctx, receiver, removals)
 	if err != nil {

@@ -42,6 +42,12 @@ func (a *Archive) Ended(ctx context.Context, keys []Key) (list []Ended, err erro
 	return list, err
 }
 
+// Release stores the buffers of pushed series whose contexts are about to be removed. The next context at
+// the same path continues only what is stored.
+func (a *Archive) Release(ctx context.Context, keys []Key) error {
+	return a.withDisk(ctx, true, func() error { return a.storeBuffers(ctx, keys...) })
+}
+
 // Settled returns the change number up to which Removed knows of every removal. The recorder follows
 // the tree with a delay.
 func (a *Archive) Settled() uint64 {

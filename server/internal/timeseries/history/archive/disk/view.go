@@ -208,7 +208,7 @@ type Ended struct {
 func (v *View) Ended(ctx context.Context) (Ended, error) {
 	err := v.Load(ctx, nil, 0)
 	e := Ended{Key: v.Asked, Until: v.Tail().Time}
-	if tail := v.Tail(); tail.Open && v.Asked.IsCopy() { // its last value held for longer
+	if tail := v.Tail(); tail.Open && v.Asked.Via != "" { // its last value held for longer
 		e.Until = max(e.Until, tail.Through)
 	}
 	if n := len(v.Spans); n > 0 {
