@@ -358,6 +358,30 @@ func TestAcknowledgementCoversTheFailureThatItSaw(t *testing.T) {
 	})
 }
 
+func TestNewFailureOfAJobNotifiesAtMostHourly(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	inColdRoom(t, func(n *alertNetwork, _ *coldRoom) {
+		n.create("berlin", "/devices/job", "push", "stale_after=25h", "offline_after=25h")
+		run := func(message, want string) *apiv1.Alert {
+			n.Helper()
+			time.Sleep(time.Second)
+			n.push("/devices/job", message)
+			return n.expect(2*time.Second, "berlin", want)[0]
+		}
+		n.create("berlin", "/alerts/failed", "alert", "watch=/devices/job/values:*", "when=value != 0", "message=code {value}")
+
+		n.do("berlin", "acknowledge", run(`{"level": 1}`, "code 1"))
+		run(`{"level": 2}`, "code 1 [admin@berlin]") // a sensor's value
+		n.push("/devices/job", `{"level": 0}`)
+
+		n.do("berlin", "acknowledge", run(`{"exit_code": 3}`, "code 3"))
+		n.do("berlin", "acknowledge", run(`{"exit_code": 12}`, "code 12"))
+		run(`{"exit_code": 4}`, "code 12 [admin@berlin]")
+		n.expect(61*time.Minute, "berlin", "code 4")
+	})
+}
+
 func TestCoverageOfSilenceAndLongMaintenance(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -30,7 +30,7 @@ func TestHeavyPowerCutIsOneIncident(t *testing.T) {
 				p.set("berlin", "/exports/hq:right", "operate")
 				p.create("hq", "/desks/it", "desk", "preset=servicenow", "url="+server.URL, "token="+desktest.Token, "automatic=true")
 				for _, tier := range c.tiers {
-					p.create(tier, "/incident-policies/all", "incident-policy", "group_outages=true")
+					p.create(tier, "/incident-policies/all", "incident-policy")
 				}
 				p.blackOutWithSmoke()
 

@@ -33,7 +33,7 @@ func TestHeavyPowerCutIsFewPages(t *testing.T) {
 				cut(p)
 
 				combined, single := pagers["true"].list(), pagers["false"].list()
-				p.Logf("%d incidents by default, and with combine:\n%s", strings.Count(single, "\n"), combined)
+				p.Logf("%d incidents without combine, and with it:\n%s", strings.Count(single, "\n"), combined)
 				smoke := strings.Count(single, "smoke")
 				p.same("incidents about the smoke", strings.Count(combined, "smoke"), smoke)
 				if strings.Count(combined, "\n")-smoke > 3 || strings.Count(single, "\n") < 14 {

@@ -58,7 +58,7 @@ func TestSharedIncidentIsAcknowledgedAsAWhole(t *testing.T) {
 	t.Cleanup(server.Close)
 	inAlertNetwork(t, "", func(n *alertNetwork) {
 		n.create("hq", "/channels/pd", "webhook", "preset=pagerduty", "url="+server.URL+"/v2/enqueue", "token=t", "api_url="+server.URL, "api_token=t", "api_interval=5s")
-		n.create("hq", "/routes/pd", "route", "channel=/channels/pd", "combine=true", "gather=1m")
+		n.create("hq", "/routes/pd", "route", "channel=/channels/pd", "gather=1m")
 		n.set("berlin", "/alerts/device-down:message", "down")
 		for _, name := range []string{"a", "b", "c"} {
 			n.create("berlin", "/devices/"+name, "simulator", "points=0", "fail_ratio=1")

@@ -67,7 +67,7 @@ test('give a cron job its URL, and revoke it', async ({ own, alice: page }) => {
 
   await button(page, 'Alert on failure…').click();
   await submit(page, 'Add alert definition');
-  await expect.poll(() => own.at('hq', 'export')).toMatch(/notify_again_after: 20h/);
+  await expect.poll(() => own.at('hq', 'export')).toMatch(/values:exit_code/);
   await go(page, 'tree?path=/devices/backup');
 
   await button(page, 'Revoke URL').click();

@@ -19,7 +19,7 @@ const Kind = "prometheus"
 
 // Limits of one device.
 const (
-	MaxSeries      = 20_000    // the highest value of max_series
+	MaxSeries      = 20_000    // the highest value of max_series, and its default
 	maxBody        = 64 << 20  // maximum size after decompression
 	maxParts       = 1_000_000 // lines and labels of a scrape; each takes up to 350 bytes once parsed, however short it is
 	maxFilterNames = 100
@@ -67,8 +67,8 @@ var schema = &model.Schema{
 			Description: "Device profile, which maps metrics to points. Without one, each series becomes a context."},
 		{Name: "metrics", Type: model.TypeString, Default: model.String("*"), Right: model.RightConfigure,
 			Description: "Without a profile: comma-separated names of the metrics to show. * matches any text, and a leading ! excludes a name."},
-		{Name: "max_series", Type: model.TypeInt64, Default: model.Int64(2000), Right: model.RightConfigure,
-			Description: "Without a profile: maximum number of series, 1 to 20000."},
+		{Name: "max_series", Type: model.TypeInt64, Default: model.Int64(MaxSeries), Right: model.RightConfigure,
+			Description: "Without a profile: maximum number of series, 1 to 20000. At 20000, those beyond 2000 are added only while the node has memory for them."},
 		{Name: "token", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "Bearer token, if the target requires one."},
 		{Name: "user", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: "User name for basic authentication."},
 		{Name: "password", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "Password for basic authentication."},
@@ -178,10 +178,13 @@ func (Driver) Checks() []profiles.DeviceCheck { return []profiles.DeviceCheck{le
 // leftOutCheck warns of a target that has more series than max_series. Its delay is longer than it takes
 // to store a new target's series, which count as left out until then.
 func leftOutCheck(limit int64) profiles.DeviceCheck {
+	if limit == MaxSeries {
+		limit = assuredSeries
+	}
 	return profiles.DeviceCheck{
 		Name: "series-left-out", Variable: "left_out", Warning: profiles.Level{When: fmt.Sprintf("value > 0 && vars.series > %d", limit)},
 		Delay: 10 * time.Minute, Live: true, Message: "{device}: {value} of {vars.series} series are left out",
-		Description: "The target has more series than max_series, so queries and rules do not see them all. Raise it, or narrow metrics.",
+		Description: "The target has more series than max_series or the node's memory allows, so queries and rules do not see them all. Raise that limit, or narrow metrics.",
 	}
 }
 

@@ -384,3 +384,35 @@ func TestThousandsOfMetrics(t *testing.T) {
 		t.Errorf("%v after %d contexts", err, to.made)
 	}
 }
+
+func TestTargetGrowsOnlyWhileMemoryIsLeft(t *testing.T) {
+	spare, shared := int64(500*bytesPerSeries), newSeries
+	newSeries = &seriesBudget{spare: func() int64 { return spare }}
+	defer func() { newSeries = shared }()
+
+	url, tell := told(t)
+	var text strings.Builder
+	for i := range 2800 {
+		fmt.Fprintf(&text, "m{n=\"%d\"} %d\n", i, i)
+	}
+	tell(text.String())
+	d := open(t, url, nil)
+	record := devicetest.NewRecorder(d.shape)
+	expect := func(shown int, failing string) {
+		t.Helper()
+		if err := d.Poll(t.Context(), record); err != nil {
+			t.Fatal(err)
+		}
+		var checker devicetest.Checker
+		if n, got := len(record.At("m").Children()), checker.Failing(t, d, record); n != shown || got != failing {
+			t.Errorf("%d series are shown, and it fails %q; want %d and %q", n, got, shown, failing)
+		}
+	}
+
+	expect(2500, "left_out series-left-out warning")
+	spare = 1 << 30
+	expect(2800, "")
+	spare = 0
+	d = open(t, url, nil) // as after a restart
+	expect(2800, "")
+}

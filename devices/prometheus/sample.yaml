@@ -8,7 +8,7 @@ metric_relabel_configs: ""
 profile: ""
 keep_series: false
 metrics: "node_*, up, !node_scrape_*"
-max_series: 2000
+max_series: 20000
 token: secret
 user: ""
 password: ""

@@ -17,6 +17,8 @@ type seriesView struct {
 	maxSeries int
 	target    *target
 
+	granted int // how many series memory is known to suffice for; see capacityFor
+
 	shown   map[string]*shownFamily // by metric
 	namer   devices.Namer
 	inOrder int // repeated samples of this scrape that were published instead of dropped
@@ -60,7 +62,7 @@ func (e *seriesView) place(ctx context.Context, publish devices.Publisher, all *
 	if len(e.shown) == 0 {
 		e.namer.Restore(publish)
 	}
-	capacity, present := e.maxSeries, map[string]bool{}
+	capacity, present := e.capacityFor(publish, all), map[string]bool{}
 	left := omitted{target: e.target}
 	batch := metricBatch{
 		seriesView: e, publisher: publish, values: all.values, now: now, left: &left,

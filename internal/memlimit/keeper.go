@@ -147,8 +147,8 @@ func Watch(watch func(Status)) (stop func()) {
 func Size() int64 { return cmp.Or(process.size.Load(), math.MaxInt64) }
 
 // Declared returns Settings.Runtime, or else GOMEMLIMIT, or else 90% of Settings.Process or memory.max,
-// or else math.MaxInt64. Callers may refuse work that exceeds it. It leaves out the detected limits
-// that released versions did not know, so that an upgrade refuses nothing that they accepted.
+// or else math.MaxInt64. Unlike Size, it has only the limits that an administrator has chosen for
+// the process.
 func Declared() int64 { return cmp.Or(process.declared.Load(), debug.SetMemoryLimit(-1)) }
 
 // Cgroup returns the lowest limit of the process's control groups and that group's usage, in bytes,

@@ -61,7 +61,7 @@ func TestKeeperFollowsChanges(t *testing.T) {
 	}
 }
 
-func TestOnlyLimitsThatReleasesKnewAreDeclared(t *testing.T) {
+func TestDetectedLimitIsNotDeclared(t *testing.T) {
 	root := system(map[string]string{"proc/self/mountinfo": mountV2, "proc/self/cgroup": "0::/\n", "sys/fs/cgroup/memory.high": "268435456"})
 	k := &limiter{detector: newDetector(root), setSoft: func(int64) int64 { return 0 }}
 	k.update(func(int64) usage { return probe })

@@ -67,7 +67,6 @@ const ALL = {
     noun: 'incident policy',
     icon: 'incidents',
     kinds: ['incident-policy'],
-    preset: { group_outages: true },
     columns: ['enabled', 'severity', 'group_by', 'within', 'procedure', 'problem'],
   }),
   procedures: folder('Procedures', 'Checklists for incidents. A step can offer a command.', {
@@ -91,7 +90,6 @@ const ALL = {
     noun: 'route',
     icon: 'route',
     kinds: ['route'],
-    preset: { combine: true },
     columns: ['channel', 'severity', 'enabled', 'notifications', 'schedule', 'paths'],
   }),
   desks: folder('Service desks', 'Where incidents become tickets, whose state and comments come back.', {
@@ -305,7 +303,7 @@ export function addMail(done?: (path: string) => void): void {
 export function defineJobAlert(site: string, device: string, name: string): void {
   const message = `${name.replaceAll(/[{}]/g, '')} failed with exit code {value}`;
   const watch = `${device}/values:exit_code`;
-  add(DEFINITIONS, site, { watch, when: 'value != 0', severity: 'error', message, notify_again_after: '20h' });
+  add(DEFINITIONS, site, { watch, when: 'value != 0', severity: 'error', message });
 }
 
 export function defineAlert(site = '/', watch?: string, delay = ''): void {

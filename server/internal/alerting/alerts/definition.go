@@ -51,6 +51,7 @@ type spec struct {
 	levels      *rule.Limits // nil without thresholds
 	missingFor  time.Duration
 	againAfter  time.Duration // notify_again_after
+	renewsJobs  bool          // that has no value, so its default for jobs applies
 	onUnchanged bool          // its condition and delay are those of unchanged_for
 	reportBlind bool
 	// everySample means that an unchanged value can change the verdict, and periodic that the

@@ -6,7 +6,6 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/blind"
-	"banyan/server/internal/alerting/alerts/template"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"
 )
@@ -152,9 +151,7 @@ func (e *engine) sample(in *instance, v model.Value, q model.Quality) {
 	if in.def.onUnchanged {
 		e.awaitChange(in)
 	}
-	if in.def.againAfter > 0 {
-		e.repeatFailure(in)
-	}
+	e.repeatFailure(in, true)
 	if in.check != nil && in.check.Live {
 		e.refreshMessage(in)
 	}
@@ -207,9 +204,7 @@ func (e *engine) read(in *instance) {
 	if in.def.onUnchanged {
 		e.awaitChange(in)
 	}
-	if in.def.againAfter > 0 && in.Active() && template.Text(in.value) != in.Record.Value {
-		e.repeatFailure(in)
-	}
+	e.repeatFailure(in, false)
 	e.blind.Sample(&in.blindHandle, e.now, r.Sample)
 }
 
@@ -231,6 +226,7 @@ func (e *engine) sweep() {
 			if e.periodic(in) || in.recheck || missing != in.missing {
 				e.judge(in)
 			}
+			e.repeatFailure(in, false)
 		}
 	}
 

@@ -105,7 +105,7 @@ var definitionSchema = model.Schema{
 		text(settingBuiltin, "Written by the node: the name of a built-in definition."),
 	}, series.Settings, runas.Settings, levelSettings, series.AlertingSettings, []model.Setting{
 		duration(settingUnchangedFor, 0, "Raises the alert when the value has not changed for this long; 0 is off. The condition then only chooses which variables are watched."),
-		duration(settingAgainAfter, 0, "For jobs: an active alert notifies again, even if acknowledged, for another value, or for the same one reported this much later; 0 is off."),
+		setting(settingAgainAfter, model.TypeDuration, model.Value{}, "An active alert notifies again, even if acknowledged, for another value, or for the same one reported this much later; 0 is off. Without a value, it is 20h for exit codes and the states of tasks, and otherwise off."),
 		flag(settingReportBlind, true, "Whether blind-limit is raised when a value that it watches becomes bad, gone or silent."),
 		text(settingText, "On events: words that the message must have, exactly as in a search. With it, when is optional."),
 		text(settingExcept, "The variables to leave out, written like watch."),

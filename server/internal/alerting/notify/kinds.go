@@ -229,7 +229,7 @@ var routeSchema = model.Schema{
 		option(settingGroupWait, model.Duration(time.Second), "How long to wait for more alerts of a group."),
 		option(settingGroupInterval, model.Duration(5*time.Second), "The minimum time between notifications of a group."),
 		option(settingGather, model.Duration(2*time.Minute), "How long a site that comes back must be quiet before mail and chats get one summary of it. 0s sends each message at once."),
-		option(settingCombine, model.Bool(false), "Whether the alerts of one outage share an incident in PagerDuty. An unrelated critical alert still gets its own."),
+		option(settingCombine, model.Bool(true), "Whether the alerts of one outage share an incident in PagerDuty. An unrelated critical alert still gets its own."),
 		option(settingRepeat, model.Duration(4*time.Hour), "The time between reminders of an active, unacknowledged alert. 0s sends none."),
 		text(settingEscalate, "Further channels, rotas or users for an alert that stays unacknowledged, like 15m /channels/oncall, 1h /channels/boss."),
 		text(settingFallback, "The channel, rota or user that gets a copy of a notification that fails or is late."),

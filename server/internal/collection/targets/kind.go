@@ -32,17 +32,6 @@ var inherited = slices.DeleteFunc(devices.Complete(prometheus.Driver{}.Schema())
 	return slices.Contains([]string{"url", "job", "instance", "labels", devices.SettingEnabled, devices.SettingParent}, s.Name)
 })
 
-// inheritedForList returns the inherited settings as a list declares them. The series limit defaults
-// to the driver's maximum: Prometheus has none, and a host with many cores would otherwise lose the
-// metrics that rules read.
-func inheritedForList() []model.Setting {
-	all := slices.Clone(inherited)
-	limit := &all[slices.IndexFunc(all, func(s model.Setting) bool { return s.Name == "max_series" })]
-	limit.Default = model.Int64(prometheus.MaxSeries)
-	limit.Description = "Maximum number of series of each target, 1 to 20000."
-	return all
-}
-
 func text(name, defaultValue, description string) model.Setting {
 	return model.Setting{Name: name, Type: model.TypeString, Default: model.String(defaultValue), Right: model.RightConfigure, Description: description}
 }
@@ -68,7 +57,7 @@ var schema = model.Schema{
 		text("params", "", "URL parameters of each scrape, as a YAML mapping like that of prometheus.yml."),
 		text("relabel_configs", "", "Rules that rewrite or drop targets, as a YAML list like that of prometheus.yml."),
 		text("credentials_for", "", "Comma-separated hosts that get token, password and client_key: names, *.DOMAIN, addresses, prefixes like 10.0.0.0/8, or * for all."),
-	}, inheritedForList(), runas.Settings),
+	}, inherited, runas.Settings),
 	Variables: []model.Variable{
 		{Name: "state", Type: model.TypeString, Description: "ok; incomplete if some targets are not scraped as listed; failing if a source cannot be read, and no device is removed."},
 		{Name: "detail", Type: model.TypeString, Description: "What is wrong."},

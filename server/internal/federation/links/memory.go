@@ -1,8 +1,6 @@
 package links
 
 import (
-	"math"
-
 	"banyan/doctor"
 	"banyan/internal/memlimit"
 	"banyan/model"
@@ -14,7 +12,7 @@ const SettingMemory = "memory"
 
 var MemorySetting = model.Setting{
 	Name: SettingMemory, Type: model.TypeInt64, Unit: "B", Right: model.RightAdminister,
-	Description: "Approximate memory limit for the mounted data. A context takes about 1.3 KiB, plus 64 bytes per variable. Above the limit the mount stays stale, and the link's other mounts keep working. Spare memory buffers unread samples, at 37 bytes each. The default is 2 GiB, or half the process's memory limit if that is less.",
+	Description: "Approximate memory limit for the mounted data. A context takes about 1.3 KiB, plus 64 bytes per variable. Above the limit the mount stays stale, and the link's other mounts keep working. Spare memory buffers unread samples, at 37 bytes each. The default is the least of 2 GiB, half of a configured memory limit, and three quarters of the machine's or container's memory.",
 }
 
 const (
@@ -35,8 +33,11 @@ func mountMemory(v model.Value) int64 {
 	if !v.IsNone() {
 		return v.Int64()
 	}
-	if limit := memlimit.Declared(); limit < math.MaxInt64 {
-		return min(maxMountMemory, max(minMountMemory, limit/2))
-	}
-	return maxMountMemory
+	return defaultMountMemory(memlimit.Declared(), memlimit.Size())
+}
+
+// defaultMountMemory leaves a mount more of the memory that was merely detected than of a limit that an
+// administrator has declared, since a small node may exist for one large mount.
+func defaultMountMemory(declared, size int64) int64 {
+	return max(min(maxMountMemory, declared/2, size/4*3), minMountMemory)
 }

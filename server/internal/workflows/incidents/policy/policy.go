@@ -44,7 +44,7 @@ var Schema = model.Schema{
 		text("labels", "A selector for the labels of an alert, such as check=port-down."),
 		setting("mounted", model.Bool(true), "Also take the alerts of the nodes below that are in no incident there."),
 		setting("group_by", model.String(byCause), "Alerts that share these are one incident: cause, site, definition or tags.NAME, separated by commas."),
-		setting("group_outages", model.Bool(false), "Makes one incident of a site's outage: its lost power or link, and its devices that go down or restart."),
+		setting("group_outages", model.Bool(true), "Makes one incident of a site's outage: its lost power or link, and its devices that go down or restart."),
 		setting("within", model.Duration(15*time.Minute), "How long after an incident's latest alert another may join it."),
 		text("title", "The title, with {message}, {label}, {site} or {tags.NAME} of the first alert. Empty is its message."),
 		text("owner", "A user's name, or the path of a rota for whoever is on call."),
