@@ -25,7 +25,7 @@ type findQuery struct {
 	Positioned bool   `query:"positioned" doc:"Only contexts that set a position themselves."`
 	Tags       string `query:"tags" maxLength:"4096" example:"env=prod,floor!=2" doc:"A selector over own and inherited tags."`
 	Devices    bool   `query:"devices" doc:"Only devices, each with a summary. Words also match IP and MAC addresses, serial numbers, models and host names."`
-	MQTT       bool   `query:"mqtt" doc:"With devices: also the devices that report to MQTT brokers, one by one. They are listed with the kind mqtt.device."`
+	MQTT       bool   `query:"mqtt" default:"true" doc:"With devices: also the devices that report to MQTT brokers, one by one. They are listed with the kind mqtt.device."`
 	After      string `query:"after" maxLength:"1024" doc:"next of the previous page."`
 	Limit      int32  `query:"limit" minimum:"1" maximum:"1000" default:"200" doc:"The size of the page."`
 }
@@ -128,7 +128,7 @@ func (h *Handler) find(ctx context.Context, in *findQuery) (*matchesAnswer, erro
 	}
 	found, err := h.cfg.Catalog.Find(ctx, &apiv1.FindRequest{
 		Path: rooted(in.Path), Text: in.Text, Kinds: split(in.Kind), Statuses: split(in.Status), Positioned: in.Positioned, Tags: in.Tags, After: in.After, Limit: in.Limit,
-		Devices: in.Devices, Mqtt: in.MQTT,
+		Devices: in.Devices, WithoutMqtt: !in.MQTT,
 	})
 	if err != nil {
 		return nil, err

@@ -14,7 +14,7 @@ type CoverageReporter interface {
 type CoverageQuery struct {
 	Path    string `query:"path" example:"/devices" doc:"Only the devices at or below it, and their sites."`
 	Summary bool   `query:"summary" doc:"Only the counts, which may be up to 5 minutes old."`
-	MQTT    bool   `query:"mqtt" doc:"Also the devices that report to MQTT brokers, one by one. A summary leaves them out."`
+	MQTT    bool   `query:"mqtt" default:"true" doc:"Also the devices that report to MQTT brokers, one by one."`
 }
 
 // Coverage reports where a failure would go unnoticed or would lose data.

@@ -6015,12 +6015,13 @@ paths:
           schema:
             description: Only the counts, which may be up to 5 minutes old.
             type: boolean
-        - description: Also the devices that report to MQTT brokers, one by one. A summary leaves them out.
+        - description: Also the devices that report to MQTT brokers, one by one.
           explode: false
           in: query
           name: mqtt
           schema:
-            description: Also the devices that report to MQTT brokers, one by one. A summary leaves them out.
+            default: true
+            description: Also the devices that report to MQTT brokers, one by one.
             type: boolean
       responses:
         "200":
@@ -6531,6 +6532,7 @@ paths:
           in: query
           name: mqtt
           schema:
+            default: true
             description: "With devices: also the devices that report to MQTT brokers, one by one. They are listed with the kind mqtt.device."
             type: boolean
         - description: next of the previous page.

@@ -2,6 +2,7 @@ package server
 
 import (
 	"net"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -157,4 +158,29 @@ func TestDefaultsRefuseCommandsAndRaiseAnAlert(t *testing.T) {
 		`warning /devices/broker: a command from the sender "house" is not accepted: client "gateway": olga needs configure`,
 		"warning "+valve+": a command sent to valve is not accepted: 215 is above the device's maximum of 30",
 	)
+}
+
+func TestMQTTDevicesCountInCoverageAndLists(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	n := startSignInNode(t, nil)
+	address := porttest.Reserve(t)
+	n.ok(n.token, "create /devices/broker mqtt-broker", "listen="+address)
+	sensor, err := connectMQTT(t, address, "sensor", n.senderToken("admin", "sensors"), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	sensor.sends(true, `freezer {"temperature":-20}`)
+
+	for query, want := range map[string]string{
+		"/coverage?path=/":             `"cause":"no-availability"`,
+		"/coverage?summary=true":       `"silent":2`,
+		"/find?devices=true&text=free": `"kind":"mqtt.device"`,
+	} {
+		get := func(query string) string { return string(n.rest(n.token, http.MethodGet, query, "").raw) }
+		n.eventually(func() string { return query + " gives " + get(query) }, func() bool { return strings.Contains(get(query), want) })
+		if got := get(query + "&mqtt=false"); strings.Contains(got, want) {
+			t.Errorf("%s gives %s without MQTT devices", query, got)
+		}
+	}
 }

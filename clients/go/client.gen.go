@@ -4321,7 +4321,7 @@ type GetCoverageParams struct {
 	// Summary Only the counts, which may be up to 5 minutes old.
 	Summary *bool `form:"summary,omitempty" json:"summary,omitempty"`
 
-	// Mqtt Also the devices that report to MQTT brokers, one by one. A summary leaves them out.
+	// Mqtt Also the devices that report to MQTT brokers, one by one.
 	Mqtt *bool `form:"mqtt,omitempty" json:"mqtt,omitempty"`
 }
 

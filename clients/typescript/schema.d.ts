@@ -5316,7 +5316,7 @@ export interface operations {
                 path?: string;
                 /** @description Only the counts, which may be up to 5 minutes old. */
                 summary?: boolean;
-                /** @description Also the devices that report to MQTT brokers, one by one. A summary leaves them out. */
+                /** @description Also the devices that report to MQTT brokers, one by one. */
                 mqtt?: boolean;
             };
             header?: never;

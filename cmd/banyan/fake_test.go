@@ -220,7 +220,7 @@ func (f *fakeNode) Call(ctx context.Context, q *apiv1.CallRequest) (*apiv1.CallR
 		f.lose()
 	case "dead": // nobody ever answers
 		<-f.over
-	case "discover":
+	case "discover", "scan":
 		return f.discovered(), nil
 	case "asked":
 		f.mu.Lock()

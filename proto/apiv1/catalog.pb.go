@@ -37,9 +37,10 @@ type FindRequest struct {
 	// Only devices, each with a summary. Words also match IP and MAC addresses, serial numbers, models
 	// and host names. The status of a device whose site is unreachable is unknown.
 	Devices bool `protobuf:"varint,9,opt,name=devices,proto3" json:"devices,omitempty"`
-	// With devices: also the devices that report to MQTT brokers, one by one. They are listed with the
-	// kind mqtt.device.
-	Mqtt          bool `protobuf:"varint,10,opt,name=mqtt,proto3" json:"mqtt,omitempty"`
+	Mqtt    bool `protobuf:"varint,10,opt,name=mqtt,proto3" json:"mqtt,omitempty"` // has no effect; see without_mqtt
+	// With devices: leave out the devices that report to MQTT brokers. Otherwise they are listed one by
+	// one, with the kind mqtt.device.
+	WithoutMqtt   bool `protobuf:"varint,11,opt,name=without_mqtt,json=withoutMqtt,proto3" json:"without_mqtt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -140,6 +141,13 @@ func (x *FindRequest) GetDevices() bool {
 func (x *FindRequest) GetMqtt() bool {
 	if x != nil {
 		return x.Mqtt
+	}
+	return false
+}
+
+func (x *FindRequest) GetWithoutMqtt() bool {
+	if x != nil {
+		return x.WithoutMqtt
 	}
 	return false
 }
@@ -1146,7 +1154,7 @@ var File_banyan_api_v1_catalog_proto protoreflect.FileDescriptor
 
 const file_banyan_api_v1_catalog_proto_rawDesc = "" +
 	"\n" +
-	"\x1bbanyan/api/v1/catalog.proto\x12\rbanyan.api.v1\x1a\x17banyan/api/v1/api.proto\"\xf5\x01\n" +
+	"\x1bbanyan/api/v1/catalog.proto\x12\rbanyan.api.v1\x1a\x17banyan/api/v1/api.proto\"\x98\x02\n" +
 	"\vFindRequest\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x14\n" +
@@ -1160,7 +1168,8 @@ const file_banyan_api_v1_catalog_proto_rawDesc = "" +
 	"\x04tags\x18\b \x01(\tR\x04tags\x12\x18\n" +
 	"\adevices\x18\t \x01(\bR\adevices\x12\x12\n" +
 	"\x04mqtt\x18\n" +
-	" \x01(\bR\x04mqtt\"h\n" +
+	" \x01(\bR\x04mqtt\x12!\n" +
+	"\fwithout_mqtt\x18\v \x01(\bR\vwithoutMqtt\"h\n" +
 	"\fFindResponse\x12.\n" +
 	"\aentries\x18\x01 \x03(\v2\x14.banyan.api.v1.EntryR\aentries\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\tR\x04next\x12\x14\n" +

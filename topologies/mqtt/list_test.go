@@ -63,14 +63,14 @@ users:
 		freezer = "/freezer mqtt.device ok freezer temperature=-20 battery=80"
 		dead    = "/tele/plug mqtt.device down tele/plug ENERGY.Power=42"
 	)
-	s.awaitList(&apiv1.FindRequest{Path: "/devices/broker", Mqtt: true}, broker, esp, freezer, dead)
-	s.awaitList(&apiv1.FindRequest{Path: "/devices/broker"}, broker)
-	s.awaitList(&apiv1.FindRequest{Mqtt: true, Text: "freez"}, freezer)
-	s.awaitList(&apiv1.FindRequest{Mqtt: true, Kinds: []string{"mqtt.device"}, Statuses: []string{"down"}}, dead)
+	s.awaitList(&apiv1.FindRequest{Path: "/devices/broker"}, broker, esp, freezer, dead)
+	s.awaitList(&apiv1.FindRequest{Path: "/devices/broker", WithoutMqtt: true}, broker)
+	s.awaitList(&apiv1.FindRequest{Text: "freez"}, freezer)
+	s.awaitList(&apiv1.FindRequest{Kinds: []string{"mqtt.device"}, Statuses: []string{"down"}}, dead)
 
 	client, err := network.Client(t.Context(), "plant", "eva")
 	check(t, err)
 	defer client.Close()
 	eva := &site{Client: client, t: t}
-	eva.awaitList(&apiv1.FindRequest{Path: topics, Mqtt: true}, "/esp mqtt.device ok esp", dead)
+	eva.awaitList(&apiv1.FindRequest{Path: topics}, "/esp mqtt.device ok esp", dead)
 }

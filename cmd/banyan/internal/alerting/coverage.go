@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"banyan/cmd/banyan/internal/cli"
@@ -36,10 +37,7 @@ that is unknown for a device. A hole that an accepted-hole accepts does not coun
 			if err != nil {
 				return err
 			}
-			query := url.Values{"path": {path.String()}}
-			if withMQTT {
-				query.Set("mqtt", "true")
-			}
+			query := url.Values{"path": {path.String()}, "mqtt": {strconv.FormatBool(withMQTT)}}
 			content, _, err := c.FetchRoute(cmd.Context(), cmd.Name(), rest.Prefix+"/coverage", query)
 			if err != nil {
 				return err
@@ -61,7 +59,7 @@ that is unknown for a device. A hole that an accepted-hole accepts does not coun
 	}
 	cmd.Flags().BoolVar(&check, "check", false, "exit with 1 while a device's failure would reach nobody")
 	cmd.Flags().BoolVar(&onlyHoles, "holes", false, "list only the holes, without the sites and devices")
-	cmd.Flags().BoolVar(&withMQTT, "mqtt", false, "also list the devices that report to MQTT brokers")
+	cmd.Flags().BoolVar(&withMQTT, "mqtt", true, "include the devices that report to MQTT brokers")
 	return cmd
 }
 

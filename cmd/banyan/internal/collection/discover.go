@@ -43,11 +43,12 @@ list of prefixes, ranges and addresses, with at most 4096 addresses in total.
 of the process list. --create adds each new device to the tree. When interrupted, or up to
 2 s before --timeout (default 10m), the command ends with the devices found so far.
 
---machines tries each address as "banyan add" does, and shows one row for each machine with the
-best way to monitor it. SUBNET may then also hold host names and URLs, hints are SNMP settings,
-and --create leaves out the machines that a device monitors already.`,
-		Example: `  banyan discover 10.0.0.0/24 --machines
-  banyan discover "$(cat websites.txt)" --machines --create /devices/web
+Each address is tried as "banyan add" does, and each machine gets one row with the best way to
+monitor it. SUBNET may also hold host names and URLs, hints are SNMP settings, and --create leaves
+out the machines that a device monitors already. With --kinds or --machines=false, each driver
+looks for its own kind instead, and a machine is listed once for each kind that answers.`,
+		Example: `  banyan discover 10.0.0.0/24
+  banyan discover "$(cat websites.txt)" --create /devices/web
   banyan discover 10.0.0.0/24 --kinds snmp --hint community=public
   echo "$COMMUNITY" | banyan discover 10.0.0.0/22 --stdin community --create /devices/hall
   banyan discover 10.0.5.0/24 --kinds bacnet
@@ -61,14 +62,18 @@ and --create leaves out the machines that a device monitors already.`,
 			if err != nil {
 				return err
 			}
+			if d.kinds != "" && !cmd.Flags().Changed("machines") {
+				d.machines = false
+			}
 			given, err := d.arguments(c, cmd, args[0])
 			if err != nil {
 				return err
 			}
 			if d.machines {
-				return scanMachines(cmd.Context(), c, folder, given)
+				err = discover(cmd.Context(), c, model.Address{Path: folder, Name: "scan"}, given, printMachines)
+			} else {
+				err = discover(cmd.Context(), c, model.Address{Path: folder, Name: "discover"}, given, printDiscovered)
 			}
-			err = discover(cmd.Context(), c, model.Address{Path: folder, Name: "discover"}, given, printDiscovered)
 			if err == nil && d.kinds == "" && !c.JSON {
 				c.Note("To find building controllers, which takes a broadcast, add --kinds bacnet.")
 			}
@@ -77,12 +82,12 @@ and --create leaves out the machines that a device monitors already.`,
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&d.folder, "at", "/devices", "devices folder of the node that runs the scan")
-	flags.StringVar(&d.kinds, "kinds", "", "comma-separated device kinds (default all discoverable kinds except bacnet)")
+	flags.StringVar(&d.kinds, "kinds", "", "look only for these comma-separated device kinds")
 	flags.StringArrayVar(&d.hints, "hint", nil, "setting to use for every address, as `NAME=VALUE`")
 	flags.StringVar(&d.stdin, "stdin", "", "`NAME` of a hint to read from standard input")
 	flags.StringVar(&d.create, "create", "", "create devices below this `PATH` on the scanning node")
 	flags.DurationVar(&d.addressTimeout, "each", 0, "timeout per address (default 2s)")
-	flags.BoolVar(&d.machines, "machines", false, "find all that \"banyan add\" recognises, with one row for each machine")
+	flags.BoolVar(&d.machines, "machines", true, "without --kinds: find all that \"banyan add\" recognises, with one row for each machine")
 	return cmd
 }
 

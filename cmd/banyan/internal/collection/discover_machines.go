@@ -1,27 +1,12 @@
 package collection
 
 import (
-	"context"
 	"fmt"
 	"strings"
 
 	"banyan/cmd/banyan/internal/cli"
-	"banyan/model"
 	"banyan/proto/apiv1"
 )
-
-// scanMachines is discover with --machines.
-func scanMachines(ctx context.Context, c *cli.Invocation, folder model.Path, given cli.Named) error {
-	err := discover(ctx, c, model.Address{Path: folder, Name: "scan"}, given, printMachines)
-	if model.KindOf(err) == model.KindNotFound {
-		return &model.Error{
-			Kind: model.KindNotFound, Op: "discover", Path: folder,
-			Detail: "nothing was scanned: that node runs an older release, or this is not a folder of devices that you may see",
-			Remedy: "upgrade the node, or leave out --machines",
-		}
-	}
-	return err
-}
 
 func printMachines(c *cli.Invocation, answer *apiv1.CallResponse) error {
 	found := cli.TableOf(answer, "found")

@@ -15,6 +15,7 @@ func newFind(c *cli.Invocation) *cobra.Command {
 	request := &apiv1.FindRequest{}
 	var limit int
 	var asCSV bool
+	var withMQTT bool
 	cmd := &cobra.Command{
 		Use:   "find [WORD...]",
 		Short: "Find contexts by name, label, kind and status",
@@ -41,9 +42,11 @@ also be an IP address, a subnet, a MAC address, a serial number, a model, a vers
 			if asCSV && (!request.GetDevices() || c.JSON) {
 				return cli.Usagef(cmd, "--csv needs --devices and cannot be used with --json")
 			}
-			if request.GetMqtt() && !request.GetDevices() {
+			if cmd.Flags().Changed("mqtt") && withMQTT && !request.GetDevices() {
 				return cli.Usagef(cmd, "--mqtt needs --devices")
 			}
+			request.WithoutMqtt = !withMQTT
+			request.Mqtt = withMQTT && request.GetDevices() // a node of the release before needs it
 			if asCSV && !cmd.Flags().Changed("limit") {
 				limit = math.MaxInt32
 			}
@@ -70,7 +73,7 @@ also be an IP address, a subnet, a MAC address, a serial number, a model, a vers
 	flags.BoolVar(&request.Positioned, "positioned", false, "only contexts that set a position themselves")
 	flags.StringVar(&request.Tags, "tags", "", "only contexts whose tags match this `SELECTOR`, like env=prod,floor!=2")
 	flags.BoolVar(&request.Devices, "devices", false, "list devices, and also search their addresses, serial numbers and models")
-	flags.BoolVar(&request.Mqtt, "mqtt", false, "with --devices: also list the devices that report to MQTT brokers")
+	flags.BoolVar(&withMQTT, "mqtt", true, "with --devices: include the devices that report to MQTT brokers")
 	flags.BoolVar(&asCSV, "csv", false, "with --devices: print CSV, of all matches unless --limit is given")
 	flags.StringVar(&request.After, "after", "", "continue after this `PATH`")
 	flags.IntVar(&limit, "limit", 1000, "maximum number of matches")

@@ -26,14 +26,14 @@ key values. A WORD can be part of a name, an IP address, a subnet, a MAC address
 a model or a version. "banyan add" adds a device.`
 	cmd.Example = `  banyan devices
   banyan devices --status down,critical
-  banyan devices --mqtt freezer
+  banyan devices freezer
   banyan devices 10.2.0.0/24 --csv > devices.csv`
 
 	flags := cmd.Flags()
 	_ = flags.Set("devices", "true") // newFind declares these flags
 	_ = flags.MarkHidden("devices")
 	flags.Lookup("csv").Usage = "print CSV, of all matches unless --limit is given"
-	flags.Lookup("mqtt").Usage = "also list the devices that report to MQTT brokers"
+	flags.Lookup("mqtt").Usage = "include the devices that report to MQTT brokers"
 	return cmd
 }
 

@@ -35,7 +35,7 @@ type Options struct {
 	Sheet, Encoding                              string
 	Column, TimeColumn, QualityColumn, TagColumn string // a name, or a number from 1
 	Tag, Unit                                    string
-	Zone                                         *time.Location // UTC if nil
+	Zone                                         *time.Location // needed for times without one, unless the file says UTC
 	DateOrder                                    string         // dmy, mdy or ymd
 	DateSystem                                   string         // 1900 or 1904
 	RepeatedHour                                 string         // first, second or both

@@ -12,8 +12,18 @@ import (
 	"github.com/xuri/excelize/v2"
 )
 
-// read returns the samples of a file as "month-day time=value/quality" in UTC, or the error.
+// read is readWith for a user who gives --zone UTC when a time has no zone.
 func read(source string, o Options) string {
+	got := readWith(source, o)
+	if strings.Contains(got, "has no time zone") {
+		o.Zone = time.UTC
+		return readWith(source, o)
+	}
+	return got
+}
+
+// readWith returns the samples of a file as "month-day time=value/quality" in UTC, or the error.
+func readWith(source string, o Options) string {
 	o.Type, o.Variable = cmp.Or(o.Type, model.TypeFloat64), "power"
 	file, err := Parse([]byte(strings.ReplaceAll(source, "¶", "\n")), o)
 	if err != nil {
@@ -154,8 +164,20 @@ func TestAWorkbookKeepsItsMilliseconds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	file, err := Parse(content.Bytes(), Options{Type: model.TypeFloat64})
+	file, err := Parse(content.Bytes(), Options{Type: model.TypeFloat64, Zone: time.UTC})
 	if err != nil || len(file.Samples) != 2 || file.Samples[0].Wire.GetValue().GetNumberValue() != 1.234 || file.Samples[1].Wire.GetTime() != "2025-11-13T00:15:00.25Z" {
 		t.Errorf("got %v, %v", file, err)
+	}
+}
+
+func TestTimeWithoutAZoneIsNotGuessed(t *testing.T) {
+	for source, want := range map[string]string{
+		"time,value¶2025-11-13 14:15,1":       "has no time zone: give --zone",
+		"time (UTC),value¶2025-11-13 14:15,1": "11-13T14:15=1",
+		"time,value¶1763043300,1":             "11-13T14:15=1",
+	} {
+		if got := readWith(source, Options{}); !strings.Contains(got, want) {
+			t.Errorf("%s: %s", source, got)
+		}
 	}
 }

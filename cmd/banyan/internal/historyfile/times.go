@@ -136,8 +136,8 @@ func (r *reader) chooseOrder(stamps []stamp) (string, error) {
 	return orders[0], nil
 }
 
-// checkHeaderZone returns an error if the header or a title line contradicts --zone: it says local
-// time and no zone is given, or it says UTC and another zone is given.
+// checkHeaderZone returns an error if some times have no zone, and neither --zone gives one nor does
+// the header or a title line say UTC. It is also an error if that says UTC and --zone says otherwise.
 func (r *reader) checkHeaderZone(stamps []stamp) error {
 	column := max(r.time, r.clock)
 	m := headerZone.FindStringSubmatch(r.table.Header[r.time].Text + " " + r.table.Header[column].Text)
@@ -151,10 +151,15 @@ func (r *reader) checkHeaderZone(stamps []stamp) error {
 			m, where, line = stated, "the file", i+1
 		}
 	}
-	if m == nil || !slices.ContainsFunc(stamps, func(s stamp) bool { return s.zone == "" && s.instant.IsZero() }) {
+	zoneless := slices.IndexFunc(stamps, func(s stamp) bool { return s.zone == "" && s.instant.IsZero() })
+	if zoneless < 0 {
 		return nil
 	}
-	switch isUTC := strings.EqualFold(m[1], "utc") || strings.EqualFold(m[1], "gmt"); {
+
+	switch isUTC := m != nil && (strings.EqualFold(m[1], "utc") || strings.EqualFold(m[1], "gmt")); {
+	case m == nil && r.Zone == nil:
+		row := r.rows[zoneless]
+		return invalidRow(row, "%.40q has no time zone: give --zone, like Europe/Berlin, +01:00 or UTC", r.timeText(row))
 	case isUTC && r.Zone != nil && r.Zone != time.UTC:
 		return invalid.Input("", "line %d: %s is in UTC, and --zone is %s: leave it out", line, where, r.Zone)
 	case !isUTC && r.Zone == nil:

@@ -44,13 +44,13 @@ rights, retention and disk space.
 Stored samples stay unless you give --replace. An import can be repeated, and needs the right
 configure.`,
 		Example: `  banyan history import /devices/meter:power power-2025.csv --zone Europe/Berlin --dry-run
-  banyan history import /devices/meter:energy export.xlsx --tag Hall.Energy --date-order mdy`,
+  banyan history import /devices/meter:energy export.xlsx --tag Hall.Energy --date-order mdy --zone UTC`,
 		Args: cobra.ExactArgs(2),
 	}
 	flags := cmd.Flags()
 	flags.BoolVar(&options.dryRun, "dry-run", false, "show how the file is read and what would be added, without storing anything")
 	flags.BoolVar(&options.replace, "replace", false, "let the rows correct the stored samples of their times")
-	flags.StringVar(&zone, "zone", "UTC", "time `ZONE` of times that name none, like Europe/Berlin or +01:00")
+	flags.StringVar(&zone, "zone", "", "time `ZONE` of times that name none, like Europe/Berlin, +01:00 or UTC; such times need it")
 	flags.StringVar(&options.hold, "hold", "", "how long a sample is valid if no other follows, as a `DURATION` (default three times their median interval)")
 	flags.StringVar(&o.Column, "column", "", "`NAME` or number of the column with the values (default value, the variable's name, or the only one)")
 	flags.StringVar(&o.TimeColumn, "time-column", "", "`NAME` or number of the column with the times, or DATE,TIME for two")

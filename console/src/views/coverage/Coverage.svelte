@@ -18,16 +18,11 @@
   const path = $derived(route.params.path ?? '/');
   const show = $derived(route.params.show ?? 'holes');
   const report = new Resource((signal) => loadCoverage({ path }, signal), 5 * MINUTE);
-  /** Only this list has each MQTT device, so that the count of holes still matches the Situation view. */
-  const listed = new Resource(
-    async (signal) => (show === 'devices' ? loadCoverage({ path, mqtt: true }, signal) : null),
-    5 * MINUTE,
-  );
   const labels = $derived(new Map(report.value?.devices.map((device) => [device.path, device.label])));
   const tabs = $derived([
     { id: 'holes', label: 'Holes', count: report.value?.open },
     { id: 'sites', label: 'Sites', count: report.value?.sites.length },
-    { id: 'devices', label: 'Devices', count: (listed.value ?? report.value)?.devices.length },
+    { id: 'devices', label: 'Devices', count: report.value?.devices.length },
   ]);
   let first = $state(0);
 </script>
@@ -47,13 +42,13 @@
     {/if}
     <span class="grow"></span>
     {#if report.value}<span class="muted wide-only">Checked <Time at={report.value.checked} /></span>{/if}
-    <button class="button" onclick={() => Promise.all([report.refresh(), listed.refresh()])}>Check again</button>
+    <button class="button" onclick={() => report.refresh()}>Check again</button>
   </div>
   <Tabs label="Coverage" {tabs} current={show} link={(id) => route.with({ show: id })} />
   <Loaded from={report}>
     {#snippet children({ holes, sites, devices })}
       {#if show === 'sites'}<Entries entries={sites} noun="Site" />
-      {:else if show === 'devices'}<Entries entries={listed.value?.devices ?? devices} noun="Device" />
+      {:else if show === 'devices'}<Entries entries={devices} noun="Device" />
       {:else if holes.length}
         {const groups = $derived(groupsOf(holes))}
         <!-- svelte-ignore a11y_no_noninteractive_tabindex (a scrolling region must be reachable by keyboard) -->

@@ -2,7 +2,7 @@ import { api } from '../../api/http';
 import type { CoverageHole } from '../../api/types';
 import type { Tone } from '../../format/tones';
 
-export const loadCoverage = (query: { path?: string; summary?: boolean; mqtt?: boolean }, signal: AbortSignal) =>
+export const loadCoverage = (query: { path?: string; summary?: boolean }, signal: AbortSignal) =>
   api('GET', '/coverage', { query, signal });
 
 /** Only a hole and what is unknown have a colour. */

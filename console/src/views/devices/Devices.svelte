@@ -46,7 +46,7 @@
     const timer = setTimeout(() => (searched = text), PAUSE);
     return () => clearTimeout(timer);
   });
-  const found = new Resource((signal) => loadDevices(searched, signal, true), 3000);
+  const found = new Resource((signal) => loadDevices(searched, signal), 3000);
   /** While the user types, the rows at hand are those of another search. */
   const current = $derived(searched === q.trim() ? found : { value: undefined, problem: undefined });
   const all = $derived(current.value ?? []);

@@ -71,7 +71,7 @@
     if (!sheet || !drivers.value) return undefined;
     const places = new Places((parent) => entriesOf(parent, signal));
     const rows = await toDevices(sheet, targets, folder, kind, drivers.value, places);
-    const present = new Map((await loadDevices('', signal)).map((device) => [device.path, device]));
+    const present = new Map((await loadDevices('', signal, false)).map((device) => [device.path, device]));
     const listed = followMoves(rows, present);
     const stored = await readStored(
       listed.map(({ path }) => path).filter((path) => present.has(path)),

@@ -28,7 +28,7 @@
   let { devices, folders = [], moved, close }: Props = $props();
 
   const action = new Action();
-  const known = new Resource<Child[]>((signal) => loadDevices('', signal));
+  const known = new Resource<Child[]>((signal) => loadDevices('', signal, false));
   let destination = $state({ folder: '', added: '' });
   let rights = $state(false);
   /** A second attempt leaves out what the first has moved. */

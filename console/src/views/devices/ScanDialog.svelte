@@ -37,7 +37,7 @@
   const root = $derived(join(site, 'devices'));
   const present = new Resource(async (signal) => {
     const wanted = root;
-    return (await loadDevices('', signal)).filter(({ path }) => rootOf(path) === wanted);
+    return (await loadDevices('', signal, false)).filter(({ path }) => rootOf(path) === wanted);
   });
   const count = (outcome: string) => result?.machines.filter((machine) => machine.outcome === outcome).length ?? 0;
 

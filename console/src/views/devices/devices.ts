@@ -31,7 +31,7 @@ export const STATUSES = ['down', 'critical', 'error', 'unknown', 'warning', 'ok'
 export const isConfigured = (device: Child) => device.kind !== 'mqtt.device';
 
 /** Every device that matches the words. Sorting, counting and export need them all. */
-export async function loadDevices(text: string, signal: AbortSignal, mqtt = false): Promise<Child[]> {
+export async function loadDevices(text: string, signal: AbortSignal, mqtt = true): Promise<Child[]> {
   const all: Child[] = [];
   let after: string | undefined;
   do {

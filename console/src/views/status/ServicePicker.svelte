@@ -18,7 +18,7 @@
 
   const sites = useSites();
   let text = $state('');
-  const found = new Resource((signal) => find({ devices: true, text, limit: LISTED }, signal));
+  const found = new Resource((signal) => find({ devices: true, mqtt: false, text, limit: LISTED }, signal));
   const offered = $derived(found.value?.children.filter(({ path }) => !tenant || path.includes(`${tenant}/`)) ?? []);
 
   const isChosen = ({ path }: Child) => rows.some((row) => row.device === path);

@@ -22,6 +22,7 @@ const (
 	causeNoHeartbeat      cause = "no-heartbeat"
 	causeStoppedRoute     cause = "stopped-route"
 	causeStoppedChannel   cause = "stopped-channel"
+	causeNoAvailability   cause = "no-availability"
 	causeRotaGap          cause = "rota-gap"
 	causeNoBackup         cause = "no-backup"
 	causeOldBackup        cause = "old-backup"
@@ -67,6 +68,10 @@ var wordings = map[cause]struct{ detail, remedy string }{
 	causeBlindUnheard: {
 		"nobody would be told if {about} could no longer judge a value, because its routes lead only to programs",
 		"let a route take the definition blind-limit, add a person or a chat to the limit's route, or set missing_for",
+	},
+	causeNoAvailability: {
+		"nothing would show the loss of an MQTT device, since it has no last will and no limit notices its silence",
+		"give the device a last will, or define an alert with missing_for on one of its values",
 	},
 	causeLongWindow:     {"the maintenance window {about} silences alerts for more than a week", "shorten it, or disable what it covers"},
 	causeNoAlert:        {"a failure would raise no alert", "enable or repair the definition device-down, or link-down for a site"},

@@ -52,6 +52,7 @@ type summaryKey struct {
 	user  access.Person
 	scope *access.Scope
 	path  model.Path
+	mqtt  bool
 }
 
 type summary struct {
@@ -107,7 +108,7 @@ func (s *Service) Coverage(ctx context.Context, q rest.CoverageQuery) (*rest.Cov
 	}
 	who := auth.CallerOf(ctx).Principal
 	decider := s.cfg.Router.Decider()
-	key := summaryKey{who.Chain.Person, who.Scope, path}
+	key := summaryKey{who.Chain.Person, who.Scope, path, q.MQTT}
 
 	s.mu.Lock()
 	cached, edits := s.summaries[key], s.edits
@@ -116,12 +117,9 @@ func (s *Service) Coverage(ctx context.Context, q rest.CoverageQuery) (*rest.Cov
 		return &cached.counts, nil
 	}
 
-	report, err := s.report(ctx, who, path, q.MQTT && !q.Summary)
+	report, err := s.report(ctx, who, path, q.MQTT)
 	if err != nil {
 		return nil, err
-	}
-	if q.MQTT && !q.Summary { // its counts are not those of the summary
-		return report, nil
 	}
 	counts := *report
 	counts.Holes = []rest.CoverageHole{}

@@ -30,7 +30,7 @@ func (s *Service) findings(ctx context.Context, by access.Principal) (found []do
 	const check = "coverage"
 	ctx, cancel := context.WithTimeout(ctx, doctorTimeout)
 	defer cancel()
-	report, err := s.report(ctx, by, model.Root, false)
+	report, err := s.report(ctx, by, model.Root, true)
 	if err != nil {
 		return []doctor.Finding{doctor.Found(check, doctor.Unknown, "run `banyan coverage`", "it cannot be worked out now: %v", err)}
 	}

@@ -65,9 +65,14 @@ func (j *evaluator) mqttDevices(broker *entry, brokerRow *rest.CoverageEntry) (r
 		row.Watched = j.evaluate(broker, path, aspectWatched, watched, causeOnlyReachability)
 
 		// The loss of such a device shows only through a last will or a blind limit.
-		if status, _ := path.Child(devices.SegmentAvailability); (silent || !isWatched) && !j.Router.Has(status) {
-			row.Notified = stateNone
+		status, _ := path.Child(devices.SegmentAvailability)
+		switch {
+		case (silent || !isWatched) && !j.Router.Has(status):
+			unnoticed := evidence{Problem: note{Cause: causeNoAvailability}, Doubt: broker.Watched.Doubt}
+			row.Notified = j.evaluate(broker, path, aspectNotified, unnoticed, "")
 			row.Receivers = nil
+		case brokerRow.Notified != stateAccepted:
+			j.notified(broker, path, &row)
 		}
 		rows = append(rows, row)
 	}

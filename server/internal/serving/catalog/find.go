@@ -47,9 +47,6 @@ func queryOf(q *apiv1.FindRequest) (*query, error) {
 		words: strings.Fields(strings.ToLower(q.GetText())), kinds: q.GetKinds(), statuses: q.GetStatuses(),
 		positioned: q.GetPositioned(), limit: int(cmp.Or(q.GetLimit(), defaultLimit)),
 	}
-	if q.GetMqtt() && !q.GetDevices() {
-		return nil, model.Errorf(model.KindInvalid, "mqtt needs devices")
-	}
 	if q.GetDevices() {
 		out.words = nil
 		out.terms = inventory.ParseTerms(q.GetText())
@@ -90,7 +87,7 @@ func (c *Catalog) Find(ctx context.Context, request *apiv1.FindRequest) (*apiv1.
 		q.devices = inventory.NewReader(c.cfg.Tree, c.cfg.Router.Decider(), who, c.isDevice)
 	}
 	wantsMQTT := len(q.kinds) == 0 || slices.Contains(q.kinds, anyDevice) || slices.Contains(q.kinds, inventory.KindMQTT)
-	if request.GetMqtt() && wantsMQTT {
+	if request.GetDevices() && !request.GetWithoutMqtt() && wantsMQTT {
 		q.mqtt = q.devices.MQTTDevices(q.path)
 	}
 	paths := c.matches(who, q)
