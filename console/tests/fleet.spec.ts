@@ -64,6 +64,7 @@ test('a staged assignment pauses when a device stops answering, and is resumed',
     Sites: BERLIN,
     File: 'contexts:\n  /devices/staged: {kind: simulator, settings: {fail_ratio: 1}}',
   });
+  await page.getByRole('dialog').getByLabel('Staged', { exact: true }).check();
   await submit(page, 'Add assignment');
   await closeAdded(page);
   await expect(page.getByText('The staged roll-out is running: ring 1.')).toBeVisible({ timeout: 20_000 });

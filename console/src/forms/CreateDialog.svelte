@@ -10,7 +10,6 @@
   import { openDialog, toast, toastFailure } from '../state/overlays.svelte';
   import { useSites } from '../state/overview.svelte';
   import { route } from '../state/route.svelte';
-  import { zone } from '../state/zone.svelte';
   import Dialog from '../ui/Dialog.svelte';
   import Icon from '../ui/Icon.svelte';
   import Loaded from '../ui/Loaded.svelte';
@@ -65,18 +64,7 @@
   let chosen = $state(untrack(() => start.kind ?? ''));
   let label = $state(untrack(() => start.label ?? ''));
   let typedName = $state(untrack(() => start.name));
-  /** Safer than the defaults, which suit older programs. Only a kind that has such a setting gets it. */
-  const recommended: Record<string, Draft> = {
-    protect_commands: true,
-    fit_memory: true,
-    quote_errors: true,
-    staged: true,
-    ignore_topics:
-      'homeassistant/+/+/config, homeassistant/+/+/+/config, zigbee2mqtt/bridge/info, zigbee2mqtt/bridge/definitions',
-  };
-  /** A channel gives times as the user reads them here. */
-  const local = (): Record<string, Draft> => (place === '/channels' ? { timezone: zone.name } : {});
-  let drafts = $state(untrack(() => ({ ...recommended, ...local(), ...preset })));
+  let drafts = $state<Record<string, Draft>>(untrack(() => ({ ...preset })));
 
   const kind = $derived(offered.value?.length === 1 ? offered.value[0] : offered.value?.find((k) => k.name === chosen));
   const folder = $derived(place || (kind?.folder ?? '/'));
@@ -121,8 +109,7 @@
     // Copy these first, because creating refreshes the data that they are derived from.
     const [path, shown, withRoute] = [join(site, folder, name), label || name, routable && routed];
     const { via } = await create(path, kind.name, label, toInput(kind.settings, given(kind.settings, drafts)));
-    if (withRoute)
-      await routeTo(site, path, drafts.preset === 'pagerduty' ? { combine: true } : {}).catch(toastFailure);
+    if (withRoute) await routeTo(site, path).catch(toastFailure);
 
     toast(`Added ${shown}${via?.length ? ` at ${via.at(-1)}` : ''}`);
     done?.(path);

@@ -23,6 +23,10 @@ export function controlOf(kind: string, setting: string): Control {
   return (forms.get(kind) ?? CONVENTIONS).find((control) => control.setting === setting) ?? { setting };
 }
 
+/** Whether a bool is chosen from a list, because its form says that having no value is a third state. */
+export const isThreeWay = (setting: string) =>
+  [...forms.values()].some((form) => form.some((c) => c.setting === setting && c.choices?.includes('true')));
+
 /** Up to so many advanced settings are not worth folding away. */
 const FEW = 1;
 

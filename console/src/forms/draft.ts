@@ -2,6 +2,7 @@
 import { isTable, textColumns, type Input } from '../api/tree';
 import type { FieldSpec, Table } from '../api/types';
 import { durationOf } from '../format/time';
+import { isThreeWay } from './controls';
 
 export type Draft = string | boolean | Table;
 
@@ -30,7 +31,7 @@ export function stored(table: Table): Table {
 }
 
 export function toDraft(spec: FieldSpec, value: unknown): Draft {
-  if (spec.type === 'bool') return value === true;
+  if (spec.type === 'bool') return isThreeWay(spec.name) ? String(value ?? '') : value === true;
   if (isTable(value)) return value;
   const columns = spec.type === 'table' && COLUMNS.get(spec.name);
   if (columns) return { columns: textColumns(columns), rows: [] };

@@ -20,8 +20,8 @@ export async function freeName(folder: string, wanted: string, signal?: AbortSig
 export const mayRoute = (site: string) => session.can(join(site, 'routes', 'new'), 'configure');
 
 /** Creates a route that sends warnings and worse to a channel or a rota. */
-export async function routeTo(site: string, target: string, more: Record<string, boolean> = {}): Promise<void> {
+export async function routeTo(site: string, target: string): Promise<void> {
   const folder = join(site, 'routes');
-  const values = { channel: relativeTo(treeOf(site), target), severity: 'warning', ...more };
+  const values = { channel: relativeTo(treeOf(site), target), severity: 'warning' };
   await create(join(folder, await freeName(folder, base(target))), 'route', '', { values, texts: {} });
 }

@@ -20,10 +20,6 @@ export const ADDRESS_SETTINGS = ['address', 'host', 'url', 'server'];
 export const addressSetting = (kind: Kind | undefined) =>
   ADDRESS_SETTINGS.find((name) => kind?.settings.some((s) => s.name === name));
 
-/** What the console chooses for a new device, unlike the default, if its node has the setting. */
-export const chosenFor = (kind: Kind | undefined): Record<string, string> =>
-  kind?.settings.some((s) => s.name === 'quote_errors') ? { quote_errors: 'true' } : {};
-
 /** The worst first. */
 export const STATUSES = ['down', 'critical', 'error', 'unknown', 'warning', 'ok'];
 

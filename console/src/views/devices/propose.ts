@@ -1,9 +1,8 @@
 // Asks a node what answers at an address, or at many.
 import { asProblem, Problem } from '../../api/http';
-import { byName, call, kinds, records } from '../../api/tree';
+import { byName, call, records } from '../../api/tree';
 import { join } from '../../format/paths';
 import { hintsOf } from '../../forms/trial';
-import { chosenFor } from './devices';
 
 type Column = 'kind' | 'address' | 'profile' | 'checks' | 'name' | 'label' | 'description' | 'problem' | 'device';
 
@@ -38,16 +37,14 @@ export async function propose(site: string, address: string, hints: Record<strin
   });
 
   const { found, tried } = byName(answer.results);
-  return { found: await proposalsOf(site, found, () => hints), tried: records(tried) };
+  return { found: proposalsOf(found, () => hints), tried: records(tried) };
 }
 
-/** Completes the settings of each row with its hints, and with what the console chooses where the node has it. */
-async function proposalsOf<T extends Proposal>(site: string, found: unknown, hintsFor: (kind?: string) => object) {
-  const offered = await kinds(join(site, 'devices')).catch(() => []);
-  return records(found).map((row) => {
-    const chosen = chosenFor(offered.find((kind) => kind.name === row.kind));
-    return { ...row, settings: { ...chosen, ...hintsFor(row.kind), ...JSON.parse(row.settings ?? '{}') } } as T;
-  });
+/** Completes the settings of each row with its hints. */
+function proposalsOf<T extends Proposal>(found: unknown, hintsFor: (kind?: string) => object) {
+  return records(found).map(
+    (row) => ({ ...row, settings: { ...hintsFor(row.kind), ...JSON.parse(row.settings ?? '{}') } }) as T,
+  );
 }
 
 export type Machine = Proposal & Record<'target' | 'outcome' | 'note', string>;
@@ -70,6 +67,6 @@ export async function scan(site: string, addresses: string, hints: Record<string
   });
 
   const { ended, done, total, found } = byName(answer.results);
-  const machines = await proposalsOf<Machine>(site, found, (kind) => (kind === 'snmp' ? hints : {}));
+  const machines = proposalsOf<Machine>(found, (kind) => (kind === 'snmp' ? hints : {}));
   return { ended: String(ended), done: Number(done), total: Number(total), machines };
 }

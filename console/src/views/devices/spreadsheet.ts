@@ -4,7 +4,7 @@ import type { Child, Edit, Kind } from '../../api/types';
 import { base, join, segments, slug, within } from '../../format/paths';
 import { parseTags } from '../../format/tags';
 import { differences, type Stored } from '../../forms/changes';
-import { addressSetting, chosenFor } from './devices';
+import { addressSetting } from './devices';
 import { rootOf } from './folders';
 import { losesLetters, type Folder, type Places } from './naming';
 
@@ -176,7 +176,7 @@ export function toStep(row: Listed, stored: Stored | undefined, shown: Child | u
       line,
       path,
       changes: [],
-      edit: { path, create: { kind: kind.name, label: label ?? name, tags, texts: { ...chosenFor(kind), ...texts } } },
+      edit: { path, create: { kind: kind.name, label: label ?? name, tags, texts } },
     };
   if (stored.kind !== kind.name)
     throw new Error(
