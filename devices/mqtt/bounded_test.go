@@ -63,7 +63,7 @@ func TestHugePacket(t *testing.T) {
 		_, _ = io.Copy(io.Discard, conn) // until it is left
 		_ = conn.Close()
 	}()
-	d := open(t, nil, devices.Settings{"topics": model.String("#"), "mqtt_version": model.String("5"), "url": model.String("mqtt://" + listener.Addr().String())})
+	d := open(t, nil, devices.Settings{"topics": model.String("#"), "discover": model.Bool(false), "mqtt_version": model.String("5"), "url": model.String("mqtt://" + listener.Addr().String())})
 	began := time.Now()
 	err = d.Poll(t.Context(), devicetest.NewRecorder(d.shape))
 	if took := time.Since(began); err == nil || !strings.Contains(err.Error(), "longer than") || took > packetTimeout/2 {

@@ -123,7 +123,7 @@ func TestCommandContract(t *testing.T) {
 		"broker discovered": {at: "topics valve", will: "valve/status offline"},
 		"broker profile":    {profiles: "valve", at: "profiles valve", will: "valve/alive 0"},
 		"broker sparkplug":  {at: "sparkplug g e node", will: death},
-		"client discovered": {client: devices.Settings{"topics": model.String("#"), "discover": model.Bool(true)}, at: "topics valve", will: "valve/status offline"},
+		"client discovered": {client: devices.Settings{"topics": model.String("#")}, at: "topics valve", will: "valve/status offline"},
 		"client profile":    {client: devices.Settings{"profile": model.String("valve")}, will: "gateway/alive 0"},
 		"client sparkplug":  {client: devices.Settings{"sparkplug": model.String("g/e")}, at: "node", will: death},
 	} {

@@ -84,11 +84,7 @@ func (v *discovery) forget(devices.Publisher) error {
 }
 
 // discover replaces the view of plain topics with a discovery view.
-func (d *device) discover(s devices.Settings) error {
-	plain, is := d.view.(*topics)
-	if !is {
-		return devices.BadSetting("discover", "it needs topics, in place of profile or sparkplug")
-	}
+func (d *device) discover(plain *topics, s devices.Settings) error {
 	m, err := new(Mapping).WithSleeping(s[SettingSleeping].Text())
 	if err != nil {
 		return err

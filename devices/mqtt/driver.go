@@ -90,7 +90,7 @@ var schema = &model.Schema{
 			Description: "Sparkplug host application ID to announce, for edge nodes that wait for a primary host."},
 		{Name: "mqtt_version", Type: model.TypeString, Default: model.String("auto"), Right: model.RightConfigure,
 			Description: "5, 3.1.1 or 3.1; auto tries 5 and then 3.1.1."},
-		{Name: "discover", Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
+		{Name: "discover", Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
 			Description: "With topics: make a variable of each JSON field, and recognize Zigbee2MQTT, Tasmota and Shelly devices."},
 		{Name: SettingSleeping, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "With discover: devices that are offline between their reports, separated by commas, like garden/#=1h."},
@@ -140,8 +140,8 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if v, ok := made.view.(*profiled); ok {
 		made.FixedChecks = v.checks
 	}
-	if err == nil && s["discover"].Bool() {
-		err = made.discover(s)
+	if plain, ok := made.view.(*topics); ok && err == nil && s["discover"].Bool() {
+		err = made.discover(plain, s)
 	}
 	return made, err
 }

@@ -8,7 +8,6 @@ import (
 var form = model.Form{
 	{Setting: "url", Basic: true, Example: "mqtts://broker.example.org"},
 	{Setting: "topics", Basic: true, Example: "plant/#"},
-	{Setting: "discover", Basic: true},
 	{Setting: "sleeping", Syntax: model.SyntaxCode, Example: "garden/#=1h"},
 	{Setting: "plain_data", Syntax: model.SyntaxCode, Example: "line1/status, ups:online"},
 	{Setting: "ignore_topics", Syntax: model.SyntaxCode, Example: "homeassistant/#"},

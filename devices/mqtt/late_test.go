@@ -137,7 +137,7 @@ func TestHeavyAcknowledgementsReachTheBroker(t *testing.T) {
 	const count = maxUnacknowledged + 100
 	b := startBroker(t, "allow_anonymous true", "max_queued_messages 0")
 	for _, version := range []string{"3.1.1", "5"} {
-		d := open(t, b, devices.Settings{"topics": model.String("t"), "mqtt_version": model.String(version)})
+		d := open(t, b, devices.Settings{"topics": model.String("t"), "discover": model.Bool(false), "mqtt_version": model.String(version)})
 		stop := stream(t, d, devicetest.NewRecorder(d.Shape()))
 		publisher := exec.CommandContext(t.Context(), "mosquitto_pub", "-h", b.host, "-p", b.port, "-t", "t", "-q", "1", "-m", "1", "--nodelay", "--repeat", fmt.Sprint(count))
 		if out, err := publisher.CombinedOutput(); err != nil {

@@ -309,7 +309,7 @@ func TestWrites(t *testing.T) {
 // parent, the limit on topics, and the removal of silent ones.
 func TestTopics(t *testing.T) {
 	b := startBroker(t)
-	d := open(t, b, devices.Settings{"topics": model.String("a/#, z"), "max_topics": model.Int64(3)})
+	d := open(t, b, devices.Settings{"topics": model.String("a/#, z"), "discover": model.Bool(false), "max_topics": model.Int64(3)})
 	record := devicetest.NewRecorder(d.shape)
 	if err := d.view.(*topics).folderWith(record, "old"); err != nil {
 		t.Fatal(err)
@@ -385,7 +385,7 @@ func TestRefused(t *testing.T) {
 	}
 	b := startBroker(t, "allow_anonymous false", "password_file "+passwords, "user root")
 	for password, kind := range map[string]model.ErrorKind{"right": model.KindInternal, "wrong": model.KindInvalid} {
-		d := open(t, b, devices.Settings{"topics": model.String("#"), "user": model.String("someone"), "password": model.String(password)})
+		d := open(t, b, devices.Settings{"topics": model.String("#"), "discover": model.Bool(false), "user": model.String("someone"), "password": model.String(password)})
 		err := d.Poll(t.Context(), devicetest.NewRecorder(d.shape))
 		if (err == nil) != (password == "right") || err != nil && (model.KindOf(err) != kind || strings.Contains(err.Error(), "wrong")) {
 			t.Errorf("password %s: %v", password, err)
@@ -400,7 +400,7 @@ func TestSilentBroker(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = listener.Close() }()
-	d := open(t, nil, devices.Settings{"topics": model.String("#"), "url": model.String("mqtt://" + listener.Addr().String())})
+	d := open(t, nil, devices.Settings{"topics": model.String("#"), "discover": model.Bool(false), "url": model.String("mqtt://" + listener.Addr().String())})
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
 	began := time.Now()

@@ -79,7 +79,7 @@ func TestVersionsAndTransports(t *testing.T) {
 		"client certificate": {overTLS, "auto"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := devices.Settings{"url": model.String(c[0]), "mqtt_version": model.String(c[1]), "topics": model.String("t")}
+			s := devices.Settings{"url": model.String(c[0]), "mqtt_version": model.String(c[1]), "topics": model.String("t"), "discover": model.Bool(false)}
 			if strings.HasPrefix(c[0], "mqtts") || strings.HasPrefix(c[0], "wss") {
 				s["ca"], s["client_certificate"], s["client_key"] = model.String(authority.PEM), model.String(certificate), model.String(key)
 			}
@@ -129,7 +129,7 @@ func TestRefusedFilters(t *testing.T) {
 		}
 	})
 	subscriber := func(topics string) *device {
-		return open(t, nil, devices.Settings{"url": model.String(url), "mqtt_version": model.String("3.1.1"), "topics": model.String(topics)})
+		return open(t, nil, devices.Settings{"url": model.String(url), "mqtt_version": model.String("3.1.1"), "topics": model.String(topics), "discover": model.Bool(false)})
 	}
 	record := devicetest.NewRecorder(schema)
 	stream(t, subscriber("secret,a"), record)

@@ -42,7 +42,7 @@ func TestRetainedMessageIsCountedOnce(t *testing.T) {
 	office.create("/profiles/meter", "device-profile", "source=kind: mqtt\npoints:\n  amount: {topic: m}\n")
 	broker := []string{"url=mqtt://" + plant.addresses["mqtt"], "user=meter", "password=" + token}
 	office.create("/devices/profiled", "mqtt", append(broker, "profile=meter")...)
-	office.create("/devices/plain", "mqtt", append(broker, "topics=m")...)
+	office.create("/devices/plain", "mqtt", append(broker, "topics=m", "discover=false")...)
 	expect := func(latest, sum, count float64) {
 		t.Helper()
 		for _, variable := range []string{"amount", "number"} {

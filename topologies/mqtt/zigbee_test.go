@@ -131,7 +131,7 @@ func TestHeavyZigbee2MQTTBehindMosquitto(t *testing.T) {
 	needZigbee(t)
 	s := single(t)
 	far, _ := s.startMosquitto("")
-	s.create("/devices/home", "mqtt", "url=mqtt://"+far.addresses["mqtt"], "topics=#", "discover=true", "max_topics=40", "poll_interval=50ms")
+	s.create("/devices/home", "mqtt", "url=mqtt://"+far.addresses["mqtt"], "topics=#", "max_topics=40", "poll_interval=50ms")
 	s.await("/devices/home:connected", "true", "good")
 	s.useZigbee("/devices/home", far, "", "refused")
 }

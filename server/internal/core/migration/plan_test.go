@@ -106,6 +106,9 @@ func TestWhatIsWritten(t *testing.T) {
 		{evidenceOf("0.3.0 0.6.0"), stored(t, "checks", "notify:true", "notify_new:true=false"), "-notify_new"},
 		{evidenceOf("0.6.0", setBy("notify_new", "false")), stored(t, "checks", "notify:true", "notify_new:true=false"), "-notify_new +check-override"},
 
+		{evidenceOf("0.6.0"), stored(t, "mqtt", "topics=#", "discover:false"), "discover=false"},
+		{evidenceOf("0.6.0 0.7.0"), stored(t, "mqtt", "topics=#", "discover:true"), ""},
+
 		{evidenceOf("0.6.0"), stored(t, "user", "quiet_hours=sun", "timezone:UTC"), "timezone=UTC"},
 		{evidenceOf("0.6.0"), stored(t, "user", "quiet_hours=sun", "timezone:UTC=Asia/Tokyo"), ""},
 		{evidenceOf("0.6.0"), stored(t, "user", "quiet_hours", "timezone:UTC"), ""},

@@ -51,6 +51,9 @@ var steps = []step{
 
 	// A window without a start would cover all of the past.
 	{Kinds: []string{"maintenance"}, Setting: "from", PinOf: (*evidence).startOfWindow},
+
+	// Discovery would give the values of a topic other names.
+	{Kinds: []string{"mqtt"}, Setting: "discover", Pin: off, Universal: true, Needs: "topics"},
 }
 
 // step is one change to the stored contexts of some kinds. It has one of Pin, PinOf, Drop, MoveTo and Adds.
