@@ -70,10 +70,10 @@ instances:
 		if err != nil {
 			t.Fatal(err)
 		}
-		if plan, err := f.Plan(c.state, Options{Prune: c.prune}); err != nil || (len(plan.EmptyLists) > 0) != c.refused {
-			t.Errorf("%+v, by default: %+v, %v", c, plan, err)
+		if plan, err := f.Plan(c.state, Options{Prune: c.prune, AllowEmptyLists: true}); err != nil || (len(plan.EmptyLists) > 0) != c.refused {
+			t.Errorf("%+v, if that is allowed: %+v, %v", c, plan, err)
 		}
-		_, err = f.Plan(c.state, Options{Prune: c.prune, RequireRows: true})
+		_, err = f.Plan(c.state, Options{Prune: c.prune})
 		if (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "list.csv has no rows") {
 			t.Errorf("%+v: %v", c, err)
 		}

@@ -21,8 +21,8 @@ type Options struct {
 	// Prune removes the contexts below the file's path that a file could define but this one does
 	// not.
 	Prune bool
-	// RequireRows refuses a plan that would have EmptyLists.
-	RequireRows bool
+	// AllowEmptyLists accepts a plan that has EmptyLists, which is otherwise refused.
+	AllowEmptyLists bool
 }
 
 // Op is the type of an edit.

@@ -30,8 +30,8 @@ func (p *planner) prune() {
 	}
 	for _, list := range p.emptyLists {
 		p.plan.EmptyLists = append(p.plan.EmptyLists, list.value)
-		if p.options.RequireRows {
-			p.problems.add(list.at, "check the list; if it is meant to be empty, take its entry out of instances",
+		if !p.options.AllowEmptyLists {
+			p.problems.add(list.at, "check the list; if it is meant to be empty, add --require-rows=false",
 				"%s has no rows, so --prune would remove all that it once listed", list.value)
 		}
 	}

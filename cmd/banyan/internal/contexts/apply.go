@@ -38,7 +38,7 @@ func (f *ApplyFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.secrets, "secrets", "", "a YAML `FILE` of secrets by name")
 	cmd.Flags().BoolVar(&f.renew, "renew-secrets", false, "also replace secrets that are already set")
 	cmd.Flags().BoolVar(&f.prune, "prune", false, "remove contexts below the file's path that the file does not list")
-	cmd.Flags().BoolVar(&f.requireRows, "require-rows", false, "with --prune, fail instead of removing anything if a spreadsheet has no rows")
+	cmd.Flags().BoolVar(&f.requireRows, "require-rows", true, "with --prune, fail instead of removing anything if a spreadsheet has no rows")
 }
 
 const filesHelp = `FILE has the format that "banyan export" writes; - reads standard input. Settings that a
@@ -144,7 +144,7 @@ func Plan(ctx context.Context, c *cli.Invocation, name string, f *ApplyFlags) (c
 	}
 	var plan *settings.Plan
 	if err == nil {
-		plan, err = compareFile(ctx, c, client, file, state, settings.Options{Secret: secrets.lookup, RenewSecrets: f.renew, Prune: f.prune, RequireRows: f.requireRows})
+		plan, err = compareFile(ctx, c, client, file, state, settings.Options{Secret: secrets.lookup, RenewSecrets: f.renew, Prune: f.prune, AllowEmptyLists: !f.requireRows})
 	}
 	if err != nil {
 		stop()

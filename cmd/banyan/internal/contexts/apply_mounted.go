@@ -39,7 +39,7 @@ func compareFile(ctx context.Context, c *cli.Invocation, client *cli.Client, fil
 	}
 	noteUnknownSecrets(c, state, slices.Compact(unchecked), reasons, "they are left as they are, unless you give them with --renew-secrets")
 	for _, list := range plan.EmptyLists {
-		c.Note("Warning: %s has no rows, so --prune removes all that it once listed. --require-rows refuses that.", cli.Clean(list))
+		c.Note("Warning: %s has no rows, so --prune removes all that it once listed.", cli.Clean(list))
 	}
 	for _, owner := range plan.Unpruned {
 		c.Note("Nothing is pruned at %s: --prune covers only the node that owns the file's path, %s.", cli.Clean(cmp.Or(owner, state.Node)), plan.Scope)
