@@ -13,7 +13,7 @@ type Move struct {
 	Path     string   `json:"path" maxLength:"1024" example:"/devices/a" doc:"The path of the context, or where a site is mounted."`
 	To       string   `json:"to" maxLength:"1024" example:"/devices/hall/b" doc:"The full new path, at the same owner."`
 	Expected string   `json:"expected,omitempty" example:"7-0123456789abcdef@42" doc:"The revision that the context must have."`
-	Rights   bool     `json:"rights,omitempty" doc:"Also rewrite the access rules and exports that name the old path."`
+	Rights   *bool    `json:"rights,omitempty" doc:"Whether the access rules and exports that name the old path are rewritten. By default they are."`
 	DryRun   bool     `json:"dry_run,omitempty" doc:"Check the move and list its references, but change nothing."`
 }
 
@@ -50,17 +50,20 @@ func (h *Handler) addMoves() {
 	}, h.move)
 }
 
+// isFalse reports whether an option that is on by default was switched off.
+func isFalse(option *bool) bool { return option != nil && !*option }
+
 func (h *Handler) move(ctx context.Context, in *moveRequest) (*doneAnswer, error) {
 	m := &in.Body
 	if m.DryRun {
-		preview, err := h.cfg.Catalog.PreviewMove(ctx, &apiv1.PreviewMoveRequest{Path: rooted(m.Path), To: rooted(m.To), Expected: m.Expected, Rights: m.Rights})
+		preview, err := h.cfg.Catalog.PreviewMove(ctx, &apiv1.PreviewMoveRequest{Path: rooted(m.Path), To: rooted(m.To), Expected: m.Expected, LeaveRights: isFalse(m.Rights)})
 		if err != nil {
 			return nil, err
 		}
 		return &doneAnswer{Status: http.StatusOK, Body: Done{Via: preview.GetVia(), References: MoveReferencesOf(preview.GetReferences())}}, nil
 	}
 
-	done, err := h.cfg.Catalog.Move(ctx, &apiv1.MoveRequest{Path: rooted(m.Path), To: rooted(m.To), Expected: m.Expected, Rights: m.Rights, Id: in.id()})
+	done, err := h.cfg.Catalog.Move(ctx, &apiv1.MoveRequest{Path: rooted(m.Path), To: rooted(m.To), Expected: m.Expected, LeaveRights: isFalse(m.Rights), Id: in.id()})
 	if err != nil {
 		return nil, err
 	}

@@ -2102,7 +2102,7 @@ components:
           maxLength: 1024
           type: string
         rights:
-          description: Also rewrite the access rules and exports that name the old path.
+          description: Whether the access rules and exports that name the old path are rewritten. By default they are.
           type: boolean
         secrets:
           additionalProperties:
@@ -2979,7 +2979,7 @@ components:
           maxLength: 1024
           type: string
         rights:
-          description: Also rewrite the access rules and exports that name the old path.
+          description: Whether the access rules and exports that name the old path are rewritten. By default they are.
           type: boolean
         to:
           description: The full new path, at the same owner.

@@ -50,7 +50,7 @@ type Handover struct {
 	To        string            `json:"to" maxLength:"1024" example:"/sites/hamburg/devices/boiler" doc:"Its full new path, at another node."`
 	Secrets   map[string]string `json:"secrets,omitempty" doc:"The values of its secret settings, by name. Those that are left out stay unset."`
 	NoSecrets bool              `json:"no_secrets,omitempty" doc:"Confirms that a device which may have secrets has none."`
-	Rights    bool              `json:"rights,omitempty" doc:"Also rewrite the access rules and exports that name the old path."`
+	Rights    *bool             `json:"rights,omitempty" doc:"Whether the access rules and exports that name the old path are rewritten. By default they are."`
 	DryRun    bool              `json:"dry_run,omitempty" doc:"Check it and list what it would do, but change nothing. It needs no secrets."`
 }
 
@@ -93,7 +93,7 @@ func (h *Handler) addSites() {
 	}, func(ctx context.Context, in *handoverRequest) (*handedOverAnswer, error) {
 		d := &in.Body
 		done, err := h.cfg.Sites.HandOver(ctx, &apiv1.HandOverRequest{
-			Path: rooted(d.Path), To: rooted(d.To), Secrets: d.Secrets, NoSecrets: d.NoSecrets, Rights: d.Rights, DryRun: d.DryRun,
+			Path: rooted(d.Path), To: rooted(d.To), Secrets: d.Secrets, NoSecrets: d.NoSecrets, LeaveRights: isFalse(d.Rights), DryRun: d.DryRun,
 		})
 		if err != nil {
 			return nil, err

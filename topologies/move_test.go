@@ -18,7 +18,7 @@ func (n *alertNetwork) catalog(place string) apiv1connect.CatalogServiceClient {
 // move returns the report of a move, one line for each reference.
 func (n *alertNetwork) move(place, from, to string, rights bool) string {
 	n.Helper()
-	done, err := n.catalog(place).Move(n.Context(), &apiv1.MoveRequest{Path: from, To: to, Rights: rights})
+	done, err := n.catalog(place).Move(n.Context(), &apiv1.MoveRequest{Path: from, To: to, LeaveRights: !rights})
 	n.must(err)
 	return reportText(done.GetReferences())
 }
@@ -76,7 +76,7 @@ needs-rights hq /users/partial:rules /regions/north/sites/berlin/devices/hidden/
 needs-rights hq /users/unlinked:rules /regions/north/links/**>/germany/north/links/**
 rights hq /users/local:rules operate>none
 rights hq /users/unlinked:rules none>view`
-		preview, err := n.catalog("hq").PreviewMove(n.Context(), &apiv1.PreviewMoveRequest{Path: "/regions/north", To: "/germany/north"})
+		preview, err := n.catalog("hq").PreviewMove(n.Context(), &apiv1.PreviewMoveRequest{Path: "/regions/north", To: "/germany/north", LeaveRights: true})
 		n.must(err)
 		n.same("the preview", reportText(preview.GetReferences()), report)
 		n.same("the route after a preview", n.get("hq", "/routes/ops:paths"), berlinAtHQ)
@@ -249,10 +249,10 @@ func TestMoveReportShowsAConfinedUserNothingHidden(t *testing.T) {
 not-rewritten hq /alerts/open:watch /regions/north/sites/berlin/devices/hall/pump>/regions/north/sites/berlin/devices/dock/pump
 not-rewritten north /regions/north/alerts/open:watch /sites/berlin/devices/hall/pump>/sites/berlin/devices/dock/pump
 rewritten berlin /regions/north/sites/berlin/alerts/open:watch /devices/hall/pump>/devices/dock/pump`
-		preview, err := n.catalog("local@hq").PreviewMove(n.Context(), &apiv1.PreviewMoveRequest{Path: hall, To: dock, Rights: true})
+		preview, err := n.catalog("local@hq").PreviewMove(n.Context(), &apiv1.PreviewMoveRequest{Path: hall, To: dock})
 		n.must(err)
 		n.same("the preview", reportText(preview.GetReferences()), report)
-		done, err := n.catalog("local@hq").Move(n.Context(), &apiv1.MoveRequest{Path: hall, To: dock, Rights: true})
+		done, err := n.catalog("local@hq").Move(n.Context(), &apiv1.MoveRequest{Path: hall, To: dock})
 		n.must(err)
 		n.same("the report", reportText(done.GetReferences()), report)
 		if all := fmt.Sprint(preview, done); strings.Contains(all, "secret") {

@@ -48,9 +48,8 @@ not-rewritten berlin /north/sites/berlin/alerts/both:watch /devices/meter>
 deselected berlin /north/sites/berlin/alerts/every:watch /devices/*>
 carried berlin /north/sites/berlin/alerts/high:watch /devices/meter>/devices/hall
 rewritten hq /routes/ops:paths /north/sites/berlin/devices/meter>/north/sites/kiel/devices/hall
-needs-rights hq /users/partial:rules /north/sites/berlin/devices/meter/*>/north/sites/kiel/devices/hall/*
-rights hq /users/kiel:rules none>configure
-rights hq /users/partial:rules none>configure`
+rewritten hq /users/partial:rules /north/sites/berlin/devices/meter/*>/north/sites/kiel/devices/hall/*
+rights hq /users/kiel:rules none>configure`
 		const moved = "/north/sites/kiel/devices/hall"
 		n.same("the preview", n.handOver("hq", &apiv1.HandOverRequest{Path: berlinMeter, To: moved, DryRun: true}), report)
 		n.same("the new device exists after a preview", n.exists("kiel", "/devices/hall"), false)

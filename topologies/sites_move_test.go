@@ -90,7 +90,7 @@ func TestSiteMovesBelowARegion(t *testing.T) {
 		r.expect(n, time.Minute, "raised door")
 		before := n.openAlerts("hq", laboeBefore)
 
-		token, _ := n.moveLaboe("rights=true")
+		token, _ := n.moveLaboe()
 		n.restart("hq")
 		n.expectMoves("waiting")
 
@@ -211,7 +211,7 @@ func TestSiteMoveWidensNothingUnannounced(t *testing.T) {
 		n.contains("the report", report, "/users/kiel hq rules rights none view", "none view on "+movedMeter+", while both links are up",
 			"north  shared", "tag customer=direct", "interval not-rewritten")
 
-		token, _ := n.moveLaboe()
+		token, _ := n.moveLaboe("rights=false")
 		n.callLinks("laboe", "join", token, "replaces=hq")
 		n.same("the new export", n.get("laboe", "/exports/north:paths"), "/devices/**, /alerts/**")
 		for range 2 {

@@ -2224,7 +2224,7 @@ type Handover struct {
 	// Examples: /sites/berlin/devices/boiler
 	Path string `json:"path"`
 
-	// Rights Also rewrite the access rules and exports that name the old path.
+	// Rights Whether the access rules and exports that name the old path are rewritten. By default they are.
 	Rights *bool `json:"rights,omitempty"`
 
 	// Secrets The values of its secret settings, by name. Those that are left out stay unset.
@@ -2886,7 +2886,7 @@ type Move struct {
 	// Examples: /devices/a
 	Path string `json:"path"`
 
-	// Rights Also rewrite the access rules and exports that name the old path.
+	// Rights Whether the access rules and exports that name the old path are rewritten. By default they are.
 	Rights *bool `json:"rights,omitempty"`
 
 	// To The full new path, at the same owner.

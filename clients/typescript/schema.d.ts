@@ -2337,7 +2337,7 @@ export interface components {
              * @example /sites/berlin/devices/boiler
              */
             path: string;
-            /** @description Also rewrite the access rules and exports that name the old path. */
+            /** @description Whether the access rules and exports that name the old path are rewritten. By default they are. */
             rights?: boolean;
             /** @description The values of its secret settings, by name. Those that are left out stay unset. */
             secrets?: {
@@ -2941,7 +2941,7 @@ export interface components {
              * @example /devices/a
              */
             path: string;
-            /** @description Also rewrite the access rules and exports that name the old path. */
+            /** @description Whether the access rules and exports that name the old path are rewritten. By default they are. */
             rights?: boolean;
             /**
              * @description The full new path, at the same owner.

@@ -204,8 +204,9 @@ type HandOverRequest struct {
 	// left out stay unset, but a device that may have secrets needs at least one, or no_secrets.
 	Secrets       map[string]string `protobuf:"bytes,3,rep,name=secrets,proto3" json:"secrets,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	NoSecrets     bool              `protobuf:"varint,4,opt,name=no_secrets,json=noSecrets,proto3" json:"no_secrets,omitempty"`
-	Rights        bool              `protobuf:"varint,5,opt,name=rights,proto3" json:"rights,omitempty"`               // also rewrite access rules and exports
-	DryRun        bool              `protobuf:"varint,6,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"` // only check it and list what it would do; needs no secrets
+	Rights        bool              `protobuf:"varint,5,opt,name=rights,proto3" json:"rights,omitempty"`                              // has no effect: access rules and exports follow unless leave_rights is set
+	DryRun        bool              `protobuf:"varint,6,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`                // only check it and list what it would do; needs no secrets
+	LeaveRights   bool              `protobuf:"varint,7,opt,name=leave_rights,json=leaveRights,proto3" json:"leave_rights,omitempty"` // leave access rules and exports at the old path
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -282,6 +283,13 @@ func (x *HandOverRequest) GetDryRun() bool {
 	return false
 }
 
+func (x *HandOverRequest) GetLeaveRights() bool {
+	if x != nil {
+		return x.LeaveRights
+	}
+	return false
+}
+
 type HandOverResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// As for a move. The further outcomes are carried (it goes to the new node with the device) and
@@ -351,7 +359,7 @@ const file_banyan_api_v1_sites_proto_rawDesc = "" +
 	"\aoutcome\x18\x01 \x01(\tR\aoutcome\x12\x12\n" +
 	"\x04what\x18\x02 \x01(\tR\x04what\x12\x12\n" +
 	"\x04path\x18\x03 \x01(\tR\x04path\x12\x16\n" +
-	"\x06detail\x18\x04 \x01(\tR\x06detail\"\x88\x02\n" +
+	"\x06detail\x18\x04 \x01(\tR\x06detail\"\xab\x02\n" +
 	"\x0fHandOverRequest\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12E\n" +
@@ -359,7 +367,8 @@ const file_banyan_api_v1_sites_proto_rawDesc = "" +
 	"\n" +
 	"no_secrets\x18\x04 \x01(\bR\tnoSecrets\x12\x16\n" +
 	"\x06rights\x18\x05 \x01(\bR\x06rights\x12\x17\n" +
-	"\adry_run\x18\x06 \x01(\bR\x06dryRun\x1a:\n" +
+	"\adry_run\x18\x06 \x01(\bR\x06dryRun\x12!\n" +
+	"\fleave_rights\x18\a \x01(\bR\vleaveRights\x1a:\n" +
 	"\fSecretsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"j\n" +

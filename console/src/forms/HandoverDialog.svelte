@@ -13,7 +13,7 @@
 
   let site = $derived(root);
   let below = $derived(root === '/' ? path : path.slice(root.length));
-  let rights = $state(false);
+  let rights = $state(true);
   let none = $state(false);
   const typed: Record<string, string> = $state({});
   const to = $derived(site === '/' ? below : site + below);

@@ -7,7 +7,7 @@
   let { path, name, close }: { path: string; name: string; close: () => void } = $props();
 
   let to = $derived(path);
-  let rights = $state(false);
+  let rights = $state(true);
 
   async function save() {
     await moveTo(path, to, rights);

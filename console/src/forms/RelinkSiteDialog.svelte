@@ -19,7 +19,7 @@
   let region = $state(sites.remote.map((site) => site.path).find(isRegion) ?? '');
   let to = $derived(join(region, 'sites', path.slice(path.lastIndexOf('/') + 1)));
   let addresses = $state('');
-  let rights = $state(false);
+  let rights = $state(true);
   let force = $state(false);
   let prepared = $state.raw<{ token?: string; expires?: string; replaces?: string }>();
 

@@ -30,7 +30,7 @@
   let position = $derived(own ? `${own.latitude}, ${own.longitude}` : '');
   let tags = $derived(ownTagsText);
   let path = $derived(context.path);
-  let rights = $state(false);
+  let rights = $state(true);
 
   const heading = $derived.by(() => {
     if (tagsOnly) return `Tags of ${title(context)}`;

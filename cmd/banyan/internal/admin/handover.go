@@ -48,6 +48,7 @@ No node can read secrets from another, so the command asks for them. In a script
 				return err
 			}
 			q.Path, q.To = path.String(), to.String()
+			q.LeaveRights = !q.GetRights()
 			if q.Secrets, err = readSecrets(c, cmd, files); err != nil {
 				return err
 			}
@@ -67,7 +68,7 @@ No node can read secrets from another, so the command asks for them. In a script
 	flags := cmd.Flags()
 	flags.StringArrayVar(&files, "secret", nil, "a secret setting and the file that has its value, as `NAME=FILE`; - is standard input")
 	flags.BoolVar(&q.NoSecrets, "no-secrets", false, "the device has no secrets")
-	flags.BoolVar(&q.Rights, "rights", false, "also rewrite the access rules and exports that name the old path")
+	flags.BoolVar(&q.Rights, "rights", true, "rewrite the access rules and exports that name the old path")
 	flags.BoolVar(&q.DryRun, "dry-run", false, "check it and list what it would do, and change nothing")
 	cmd.MarkFlagsMutuallyExclusive("secret", "no-secrets")
 	return cmd
@@ -145,5 +146,5 @@ func printHandover(c *cli.Invocation, q *apiv1.HandOverRequest, done *handoverJS
 	if done.DryRun && len(done.Secrets) > 0 {
 		c.Note("It will ask for: %s.", cli.Clean(strings.Join(done.Secrets, ", ")))
 	}
-	return c.PrintReferences(done.References, q.GetRights())
+	return c.PrintReferences(done.References)
 }

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"slices"
 	"strings"
 
 	"banyan/internal/command"
@@ -35,7 +34,7 @@ type DoneJSON struct {
 }
 
 // PrintReferences prints the report of a move or a handover.
-func (c *Invocation) PrintReferences(report []rest.MoveReference, rights bool) error {
+func (c *Invocation) PrintReferences(report []rest.MoveReference) error {
 	if len(report) == 0 {
 		return nil
 	}
@@ -45,12 +44,5 @@ func (c *Invocation) PrintReferences(report []rest.MoveReference, rights bool) e
 	for _, r := range report {
 		t.Add(r.Outcome, r.Node, OrDash(strings.Trim(r.Path+":"+r.Setting, ":")), OrDash(r.Before), OrDash(r.After), r.Detail)
 	}
-	if err := t.Write(c.Out); err != nil {
-		return err
-	}
-
-	if !rights && slices.ContainsFunc(report, func(r rest.MoveReference) bool { return r.Outcome == "needs-rights" }) {
-		c.Note("Access rules and exports follow a move only with --rights.")
-	}
-	return nil
+	return t.Write(c.Out)
 }

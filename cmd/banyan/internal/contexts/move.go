@@ -27,16 +27,17 @@ func newMove(c *cli.Invocation) *cobra.Command {
 		Long: `Give a context or a mounted site, and everything below it, a new path. IDs, settings, secrets,
 events, history and open alerts are kept. A moved device reconnects.
 
-Routes, definitions, dashboards and other settings that name the old path are rewritten, if you
-may change them. Access rules and exports are rewritten only with --rights. The command lists
-what it has rewritten, what it has not, and whose rights change.
+Access rules, exports, routes, definitions and other settings that name the old path are
+rewritten, if you may change them. The command lists what it has rewritten, what it has not, and
+whose rights change. A move that would escape a restricting access rule is refused, unless you
+may change that rule.
 
 With --relink, a site moves below a region, which invites it. The command prints a token for
 "banyan join" at the site. The old link stays until the site has arrived through the region,
 and only then are settings rewritten. "banyan moves" shows the progress.`,
 		Example: `  banyan move /sites/kiel /regions/north/kiel --dry-run
-  banyan move /sites/kiel /regions/north/sites/kiel --relink --rights
-  banyan move /sites/berlin/devices/pump /sites/berlin/devices/hall/pump --rights`,
+  banyan move /sites/kiel /regions/north/sites/kiel --relink
+  banyan move /sites/berlin/devices/pump /sites/berlin/devices/hall/pump`,
 		Args:              cobra.ExactArgs(2),
 		ValidArgsFunction: c.CompletePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -58,6 +59,7 @@ and only then are settings rewritten. "banyan moves" shows the progress.`,
 			defer stop()
 
 			q.Path, q.To = path.String(), to.String()
+			q.LeaveRights = !q.GetRights()
 			if relink.enabled {
 				return relink.run(ctx, c, client, &q, dryRun)
 			}
@@ -69,7 +71,7 @@ and only then are settings rewritten. "banyan moves" shows the progress.`,
 		},
 	}
 	cmd.Flags().StringVar(&q.Expected, "expected", "", "fail unless this is the current revision")
-	cmd.Flags().BoolVar(&q.Rights, "rights", false, "also rewrite the access rules and exports that name the old path")
+	cmd.Flags().BoolVar(&q.Rights, "rights", true, "rewrite the access rules and exports that name the old path")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "list what refers to it and what would be rewritten, and change nothing")
 	relink.addFlags(cmd)
 	return cmd
@@ -78,7 +80,7 @@ and only then are settings rewritten. "banyan moves" shows the progress.`,
 func askMove(ctx context.Context, client *cli.Client, path model.Path, q *apiv1.MoveRequest, dryRun bool) (moveJSON, error) {
 	if dryRun {
 		preview, err := cli.Ask(ctx, client, "move", model.Address{Path: path}, client.Catalog.PreviewMove, &apiv1.PreviewMoveRequest{
-			Path: q.GetPath(), To: q.GetTo(), Expected: q.GetExpected(), Rights: q.GetRights(),
+			Path: q.GetPath(), To: q.GetTo(), Expected: q.GetExpected(), Rights: q.GetRights(), LeaveRights: q.GetLeaveRights(),
 		})
 		return moveJSON{cli.DoneJSON{Via: preview.GetVia()}, true, rest.MoveReferencesOf(preview.GetReferences())}, err
 	}
@@ -101,5 +103,5 @@ func printMove(c *cli.Invocation, q *apiv1.MoveRequest, done *moveJSON) (err err
 	if err != nil {
 		return err
 	}
-	return c.PrintReferences(done.References, q.GetRights())
+	return c.PrintReferences(done.References)
 }

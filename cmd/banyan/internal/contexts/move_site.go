@@ -71,7 +71,7 @@ func (r *relinkFlags) run(ctx context.Context, c *cli.Invocation, client *cli.Cl
 
 	out := c.Out
 	c.Out = c.Errs // standard output has only the token
-	err = c.PrintReferences(done.References, q.GetRights())
+	err = c.PrintReferences(done.References)
 	c.Out = out
 	if err != nil {
 		return err

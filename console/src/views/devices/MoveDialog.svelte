@@ -30,7 +30,7 @@
   const action = new Action();
   const known = new Resource<Child[]>((signal) => loadDevices('', signal, false));
   let destination = $state({ folder: '', added: '' });
-  let rights = $state(false);
+  let rights = $state(true);
   /** A second attempt leaves out what the first has moved. */
   const done = $state<Move[]>([]);
 

@@ -121,7 +121,7 @@ func (h *handover) awaitNew(ctx context.Context) (tree.Context, error) {
 // rewriteLocalSettings rewrites this node's own settings, other than those that carry has dealt with.
 func (h *handover) rewriteLocalSettings(ctx context.Context) {
 	dealtWith := slices.Clone(h.notes)
-	for _, n := range h.cfg.Router.Follow(ctx, h.who, h.move, h.q.GetRights(), h.q.GetDryRun()) {
+	for _, n := range h.cfg.Router.Follow(ctx, h.who, h.move, !h.q.GetLeaveRights(), h.q.GetDryRun()) {
 		if !slices.ContainsFunc(dealtWith, func(other references.Note) bool { return other.Path == n.Path }) {
 			h.notes = append(h.notes, n)
 		}

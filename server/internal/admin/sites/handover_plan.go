@@ -63,6 +63,10 @@ func (h *handover) plan(ctx context.Context) error {
 		return controller.HiddenChild(h.move.From)
 	}
 
+	h.move.Lingers = h.oldIsDown
+	if err := h.cfg.Router.CheckRestrictions(ctx, h.who, h.move, !h.q.GetLeaveRights()); err != nil {
+		return err
+	}
 	if err := h.compareProfiles(); err != nil {
 		return err
 	}

@@ -30,8 +30,8 @@ func (s *Service) planMove(ctx context.Context, who access.Principal, from model
 	}
 
 	m := &siteMove{
-		From: from, To: to, Link: link.Path.Base(), By: runas.Encode(s.cfg.Tree, who), Rights: given["rights"].Bool(), Force: given["force"].Bool(),
-		status: awaitingJoin,
+		From: from, To: to, Link: link.Path.Base(), By: runas.Encode(s.cfg.Tree, who), Force: given["force"].Bool(),
+		Rights: given["rights"].IsNone() || given["rights"].Bool(), status: awaitingJoin,
 	}
 	_, m.Site, _ = s.cfg.Links.Provider(m.Link)
 	if err := s.findRegion(ctx, who, m); err != nil {
@@ -49,7 +49,7 @@ func (s *Service) planMove(ctx context.Context, who access.Principal, from model
 	if _, taken := s.firstAt(to); taken && !s.hasArrived(m) {
 		return nil, &model.Error{Kind: model.KindExists, Detail: "the new path is in use", Remedy: "give the full new path, including the name"}
 	}
-	return m, nil
+	return m, s.cfg.Router.CheckRestrictions(ctx, who, s.subtreeOf(m), m.Rights)
 }
 
 // movableAt returns the link and the mount of a site, if a principal may move it.

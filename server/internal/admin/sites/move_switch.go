@@ -82,6 +82,10 @@ func (s *Service) trySwitch(ctx context.Context, m *siteMove) moveStatus {
 		return status
 	}
 
+	if err := s.cfg.Router.CheckRestrictions(ctx, by.Principal, s.subtreeOf(m), m.Rights); err != nil {
+		return blocked(router.ReasonOf(err))
+	}
+
 	s.learnAuthors(ctx, m)
 	if err := s.cfg.History.Remember(ctx); err != nil {
 		return blocked(router.ReasonOf(err))

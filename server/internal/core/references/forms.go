@@ -9,7 +9,7 @@ import (
 
 // Form is the syntax of a setting that holds paths.
 type Form struct {
-	// Grants means that the setting gives rights, so that a move changes it only on request.
+	// Grants means that the setting gives rights, so that the caller of a move can ask to leave it.
 	Grants bool
 	// MustExist means that the controller refuses a path that does not exist, such as the new path
 	// before the move.

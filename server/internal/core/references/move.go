@@ -24,6 +24,8 @@ type Move struct {
 	// Extends means that lists of patterns are extended to keep selecting the subtree, unless they
 	// grant rights.
 	Extends bool
+	// Lingers means that the subtree also stays at From for a while, so that access rules must cover both paths.
+	Lingers bool
 }
 
 // NewPath returns where a path will be. It returns false for one that does not move, or would be too long.
@@ -57,7 +59,7 @@ type Edit struct {
 func (m *Move) Edit(form Form, value model.Value) Edit {
 	var e Edit
 	var before, after []selector
-	e.Value = mapText(value, func(text string) string {
+	e.Value = m.mapText(value, func(text string) string {
 		rewritten := m.rewrite(form, text, &e)
 		if m.Extends && form.list {
 			rewritten = m.extend(form, rewritten, &e)
@@ -88,7 +90,7 @@ func (m *Move) Selecting(form Form, text string) string {
 func (m *Move) Rewrite(text string) string { return m.rewrite(patterns, text, &Edit{}) }
 
 // mapText changes a string, or the patterns of a table of access rules.
-func mapText(value model.Value, change func(string) string) model.Value {
+func (m *Move) mapText(value model.Value, change func(string) string) model.Value {
 	if value.Type() == model.TypeString {
 		return model.String(change(value.Text()))
 	}
@@ -101,7 +103,10 @@ func mapText(value model.Value, change func(string) string) model.Value {
 	for _, row := range table.Rows {
 		cells := make([]model.Value, len(row))
 		for i, cell := range row {
-			cells[i] = mapText(cell, change)
+			cells[i] = m.mapText(cell, change)
+		}
+		if m.Lingers && !slices.EqualFunc(row, cells, model.Value.Equal) {
+			copied.Rows = append(copied.Rows, row)
 		}
 		copied.Rows = append(copied.Rows, cells)
 	}

@@ -100,3 +100,15 @@ func FuzzEdit(f *testing.F) {
 		}
 	})
 }
+
+func TestRuleCoversBothPathsWhileTheOldOneLingers(t *testing.T) {
+	rules := &model.Table{
+		Columns: []model.Column{{Name: "pattern", Type: model.TypeString}},
+		Rows:    [][]model.Value{{model.String("/a/**")}, {model.String("/**")}},
+	}
+	m := Move{From: model.MustPath("/a"), To: model.MustPath("/b"), Lingers: true}
+	rows := m.Edit(grants, model.TableValue(rules)).Value.Table().Rows
+	if len(rows) != 3 || rows[0][0].Text() != "/a/**" || rows[1][0].Text() != "/b/**" {
+		t.Errorf("the rules are %v", rows)
+	}
+}

@@ -16,7 +16,7 @@ type Outcome string
 const (
 	Rewritten    Outcome = "rewritten"
 	NotRewritten Outcome = "not-rewritten"
-	NeedsRights  Outcome = "needs-rights" // it grants rights, and those were not asked to follow
+	NeedsRights  Outcome = "needs-rights" // it grants rights, and the caller has asked to leave those
 	Deselected   Outcome = "deselected"   // a pattern no longer selects them
 	Selected     Outcome = "selected"     // a pattern now selects them
 	RightsChange Outcome = "rights"

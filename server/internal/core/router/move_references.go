@@ -19,6 +19,9 @@ import (
 // commitMove commits a local move together with the rewritten settings that refer to it.
 func (b *batch) commitMove(ctx context.Context) (Response, error) {
 	f := b.rewriteReferences(ctx)
+	if err := f.checkRestrictions(ctx); err != nil {
+		return Response{}, b.refusedEdit(0, err)
+	}
 	results := references.Results(append(f.notes, b.tagChanges()...))
 	if b.q.DryRun {
 		return Response{Results: results, Mirrored: true}, nil
@@ -43,6 +46,10 @@ func (b *batch) commitMove(ctx context.Context) (Response, error) {
 
 // forwardMove has the owner make a move, and then rewrites this node's own references to it.
 func (b *batch) forwardMove(ctx context.Context) (Response, error) {
+	if err := b.base.CheckRestrictions(ctx, b.who, b.moved, b.q.Edits[0].Rights); err != nil {
+		return Response{}, b.refusedEdit(0, err)
+	}
+
 	tagChanges := b.tagChanges() // while the context is at its old path
 	response, err := b.base.forwardBatch(ctx, b.who, b.q)
 	if err != nil {
@@ -110,6 +117,7 @@ type rewriter struct {
 	notes     []references.Note
 	losses    map[model.ContextID]references.Note // see noteHidden
 	behind    []tree.Context                      // see LeftBehind
+	examined  []tree.Context                      // the own contexts that can refer to what moves
 }
 
 // rewriteReferences finds the own contexts that refer to what moves, and stages their new settings.
@@ -132,6 +140,7 @@ func (b *batch) rewriteReferences(ctx context.Context) *rewriter {
 	for i := range own {
 		f.compareRights(&own[i])
 	}
+	f.examined = own
 	return f
 }
 

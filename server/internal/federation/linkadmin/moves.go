@@ -23,7 +23,7 @@ type SiteMover func(ctx context.Context, function string, given controller.Argum
 var (
 	movedPath   = model.Field{Name: "path", Type: model.TypeString, Description: "Where this node mounts the site."}
 	movedTo     = model.Field{Name: "to", Type: model.TypeString, Description: "Its new path, below a region."}
-	movedRights = model.Field{Name: "rights", Type: model.TypeBool, Optional: true, Description: "Also rewrite the access rules and exports that name the old path."}
+	movedRights = model.Field{Name: "rights", Type: model.TypeBool, Optional: true, Description: "Whether the access rules and exports that name the old path are rewritten. By default they are."}
 	moveReport  = model.Field{Name: "references", Type: model.TypeTable, Description: "The settings, rights and tags that the move concerns."}
 )
 

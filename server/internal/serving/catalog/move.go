@@ -20,7 +20,7 @@ func (c *Catalog) Move(ctx context.Context, q *apiv1.MoveRequest) (*apiv1.MoveRe
 // PreviewMove is a dry run of Move. It is a method of its own because an older node would ignore a
 // flag, and make the move.
 func (c *Catalog) PreviewMove(ctx context.Context, q *apiv1.PreviewMoveRequest) (*apiv1.PreviewMoveResponse, error) {
-	done, err := c.move(ctx, &apiv1.MoveRequest{Path: q.GetPath(), To: q.GetTo(), Expected: q.GetExpected(), Rights: q.GetRights()}, true)
+	done, err := c.move(ctx, &apiv1.MoveRequest{Path: q.GetPath(), To: q.GetTo(), Expected: q.GetExpected(), LeaveRights: q.GetLeaveRights()}, true)
 	if err != nil {
 		return nil, err
 	}
@@ -28,7 +28,7 @@ func (c *Catalog) PreviewMove(ctx context.Context, q *apiv1.PreviewMoveRequest) 
 }
 
 func (c *Catalog) move(ctx context.Context, q *apiv1.MoveRequest, dryRun bool) (*apiv1.MoveResponse, error) {
-	request := router.Request{Op: controller.OpApply, DryRun: dryRun, Edits: []router.Edit{{Op: controller.OpMove, Rights: q.GetRights()}}}
+	request := router.Request{Op: controller.OpApply, DryRun: dryRun, Edits: []router.Edit{{Op: controller.OpMove, Rights: !q.GetLeaveRights()}}}
 	edit := &request.Edits[0]
 	var err error
 	if edit.Path, err = model.ParsePath(q.GetPath()); err != nil {
