@@ -2,6 +2,7 @@ package backup
 
 import (
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -41,6 +42,25 @@ func PutFile(name string, write func(*os.File) error) error {
 		return errors.Join(err, os.Remove(temporary), f.Close())
 	}
 	return errors.Join(f.Close(), durable.SyncDir(filepath.Dir(name)))
+}
+
+// limitedWriter refuses to write more than limit bytes in all, unless limit is 0.
+type limitedWriter struct {
+	to             io.Writer
+	written, limit int64
+}
+
+// Write implements io.Writer.
+func (w *limitedWriter) Write(b []byte) (int, error) {
+	w.written += int64(len(b))
+	if w.limit > 0 && w.written > w.limit {
+		return 0, tooLarge(w.limit)
+	}
+	return w.to.Write(b)
+}
+
+func tooLarge(limit int64) error {
+	return model.Errorf(model.KindExhausted, "the backup is larger than the %.1f MB that it may take", float64(limit)/1e6)
 }
 
 // RoomError returns a copy of known with the operation op. If cause is a full disk, it says so.

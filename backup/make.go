@@ -44,6 +44,8 @@ type Source struct {
 	// LeftOut is called for each profile that is skipped, with the reason. It may be nil.
 	LeftOut func(name string, why error)
 	Now     func() model.Time
+	// MaxBytes limits the size of the file, and a larger backup fails with kind exhausted. 0 is no limit.
+	MaxBytes int64
 }
 
 // Progress is the current step and its bytes done of the total. Total is 0 if it is unknown.
@@ -140,8 +142,11 @@ func makeBackup(ctx context.Context, s Source, file string, onProgress Tell) (Ma
 		parts = append(parts, history...)
 	}
 
+	// Refuse before reading gigabytes. Blocks are compressed already, and hardly shrink by half.
+	if s.MaxBytes > 0 && m.BlockBytes/2 > s.MaxBytes {
+		return Manifest{}, tooLarge(s.MaxBytes)
+	}
 	if m.BlockBytes > 0 && diskspace.Same(s.Dir, filepath.Dir(file)) {
-		// Refuse before reading gigabytes. Blocks are compressed already, and hardly shrink by half.
 		if err := diskspace.Check(s.Dir, m.BlockBytes/2, floor); err != nil {
 			return Manifest{}, err
 		}
@@ -172,7 +177,7 @@ func makeBackup(ctx context.Context, s Source, file string, onProgress Tell) (Ma
 	return m, PutFile(file, func(to *os.File) error {
 		// If the file is on another disk, the node's own disk only gains space meanwhile.
 		err := diskspace.Write(ctx, s.Dir, 0, floor, func(ctx context.Context) error {
-			return encrypt(ctx, to, &m, parts, verifyKey.Recipient(), onProgress)
+			return encrypt(ctx, &limitedWriter{to: to, limit: s.MaxBytes}, &m, parts, verifyKey.Recipient(), onProgress)
 		})
 		if err != nil {
 			return err

@@ -2,6 +2,7 @@ package server
 
 import (
 	"os"
+	"path/filepath"
 	"testing"
 
 	"banyan/internal/needs"
@@ -25,6 +26,10 @@ func TestBackupsCreateOnlyTheNodesOwnDirectory(t *testing.T) {
 	if _, err := n.execute(n.admin(), setRequest("/system", backups.SettingBackupDir, model.String(own+"-2"))); model.KindOf(err) != model.KindInvalid {
 		t.Errorf("another missing directory: %v", err)
 	}
+	if got := plan(); !got["same_disk"].Bool() || got["history"].Bool() {
+		t.Errorf("by default, the plan is %v", got)
+	}
+	n.must(setRequest("/system", backups.SettingBackupDir, model.String("")))
 	if plan()["same_disk"].Bool() {
 		t.Error("same_disk without a directory")
 	}
@@ -33,7 +38,8 @@ func TestBackupsCreateOnlyTheNodesOwnDirectory(t *testing.T) {
 		n.must(setRequest("/system", backups.SettingBackupEvery, model.Duration(0)))
 		n.must(setRequest("/system", backups.SettingBackupDir, model.String(dir)))
 		n.must(callRequest("/system", backups.FunctionBackup))
-		if got := plan(); len(n.backups.Kept()) != 1 || !got["same_disk"].Bool() || got["history"].Bool() {
+		kept := n.backups.Kept() // the node's own may have a scheduled one too
+		if got := plan(); len(kept) == 0 || filepath.Dir(kept[0].File) != dir || !got["same_disk"].Bool() || !got["history"].Bool() {
 			t.Errorf("%s has %v, and the plan is %v", dir, n.backups.Kept(), got)
 		}
 

@@ -122,13 +122,13 @@ func TestBackupsOfPeopleStay(t *testing.T) {
 		t.Fatal(err)
 	}
 	n, dir := makeNode(t, "berlin"), t.TempDir()
-	n.call("/system", "set_recovery", textArgument("recipient", key.Recipient()))
 	n.set("/system", backups.SettingBackupEvery, model.Duration(0))
+	n.call("/system", "set_recovery", textArgument("recipient", key.Recipient()))
 	n.set("/system", backups.SettingBackupKeep, model.Int64(1))
 	n.set("/system", backups.SettingBackupDir, model.String(dir))
 	byHand := []string{"berlin-before-upgrade.banyan", "berlin-20260101T000000Z.banyan", "20260101T000000.000Z.banyan"}
 	for _, name := range byHand {
-		if _, _, err := n.backups.Make(t.Context(), filepath.Join(dir, name), backups.ForDownload); err != nil {
+		if _, _, err := n.backups.MakeForDownload(t.Context(), filepath.Join(dir, name), backups.Contents{}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -280,7 +280,7 @@ func TestBackupWithEvents(t *testing.T) {
 	happens(berlin, "b second one")
 	berlin.call("/system", "set_recovery", textArgument("recipient", key.Recipient()))
 	file := filepath.Join(t.TempDir(), "berlin.banyan")
-	if _, _, err := berlin.backups.Make(t.Context(), file, backups.ForDownloadWithEvents); err != nil {
+	if _, _, err := berlin.backups.MakeForDownload(t.Context(), file, backups.Contents{Events: true}); err != nil {
 		t.Fatal(err)
 	}
 	happens(berlin, "c after the backup")

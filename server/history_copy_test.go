@@ -192,9 +192,9 @@ func TestHistoryInBackups(t *testing.T) {
 	n.call("/system", "set_recovery", textArgument("recipient", key.Recipient()))
 	n.set("/system", backups.SettingBackupEvery, model.Duration(0))
 	n.set("/system", backups.SettingBackupDir, model.String(t.TempDir()))
-	for _, included := range []bool{false, true} {
-		if included {
-			createFromText(t, n.Node, "/history/storage", "history-storage", "backup=true")
+	for _, included := range []bool{true, false} {
+		if !included {
+			createFromText(t, n.Node, "/history/storage", "history-storage", "backup=false")
 		}
 		restored := &linkedNode{t: t, dir: t.TempDir()}
 		_, err := backup.Restore(t.Context(), n.call("/system", "backup")["file"].Text(), backup.Restoring{

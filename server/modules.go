@@ -112,6 +112,7 @@ func (n *Node) allModules() []controller.Module {
 	n.peers.MoveSite = siteService.MoveSite
 	coverageService := coverage.New(coverage.Config{
 		Env: n.env(), Router: n.router, Links: n.peers.Links, Backups: n.peers.Shelf, History: n.history, Checks: n.checks, Alerts: n.alerts, Notify: notifier,
+		OwnBackups: n.backups,
 	})
 	n.api.Coverage = coverageService
 	n.checks.Coverage = coverageService.Answer

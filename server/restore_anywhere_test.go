@@ -42,13 +42,14 @@ func TestScheduledBackupRestoresAnywhere(t *testing.T) {
 		}
 		return runNodeWith(t, r.Dir, n.password, func(cfg *config.Config) { cfg.Listeners.API = api })
 	}
+	n.must(setRequest("/system", backups.SettingBackupEvents, model.Bool(false)))
 	if got := restored("127.0.0.21:0").countEvents("remembered"); got != 0 {
 		t.Errorf("without backup_events, the backup has %d events", got)
 	}
-	n.must(setRequest("/system", backups.SettingBackupEvents, model.Bool(true)))
+	n.must(setRequest("/system", backups.SettingBackupEvents, model.Value{}))
 	again := restored("127.0.0.22:0", "new.example")
 	if got := again.countEvents("remembered"); got != 1 {
-		t.Errorf("with backup_events, the backup has %d events", got)
+		t.Errorf("by default, the backup has %d events", got)
 	}
 	covers := func(r *running, name string) bool {
 		conn, err := tls.Dial("tcp", r.APIAddress(), &tls.Config{RootCAs: r.roots, ServerName: name})

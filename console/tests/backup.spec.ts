@@ -29,10 +29,10 @@ test('set up backups in five steps, and restore one with the downloaded key', as
   }
 
   expect(await take(backupSteps(page, keyFile))).toBeLessThanOrEqual(5);
-  expect(await restoreNewest('first')).not.toContain('history.db');
+  expect(await restoreNewest('first')).toContain('history.db');
   expect(readFileSync(keyFile, 'utf8')).toContain('AGE-SECRET-KEY-1');
   expect(sent.join()).not.toContain('AGE-SECRET-KEY-1');
-  await expect(main).toContainText(/History of values\s*Not included/);
+  await expect(main).toContainText(/History of values\s*Included/);
   await expect(main).toContainText('does not survive the loss of that disk');
   await inspect(page, 'backup');
 
@@ -47,9 +47,9 @@ test('set up backups in five steps, and restore one with the downloaded key', as
   });
 
   await button(page, 'Change backups').click();
-  await dialog.getByLabel('Include the history of values').check();
+  await dialog.getByLabel('Include the history of values').uncheck();
   await submit(page, 'Save and back up');
-  expect(await restoreNewest('second')).toContain('history.db');
-  await expect(main).toContainText(/History of values\s*Included/);
+  expect(await restoreNewest('second')).not.toContain('history.db');
+  await expect(main).toContainText(/History of values\s*Not included/);
   await page.context().close();
 });

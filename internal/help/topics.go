@@ -247,6 +247,7 @@ var topics = map[string]string{
 	// Built-in alert definitions.
 	"alert/alert-log":               "reference/events#the-alert-log",
 	"alert/author-lost":             "reference/security#tokens-and-authors",
+	"alert/backup-incomplete":       "reference/operations#scheduled-backups",
 	"alert/backup-failed":           "reference/operations#scheduled-backups",
 	"alert/blind-limit":             "reference/blind-limits",
 	"alert/broker-blocked":          "reference/broker#bridge-another-broker",

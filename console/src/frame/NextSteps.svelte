@@ -18,6 +18,7 @@
     backups: (await readExisting(['/system'], 'backup_dir', signal)).get('/system')?.value,
   }));
 
+  const hasFolder = $derived(String(state.value?.backups).startsWith('/'));
   const steps = $derived([
     { label: 'Monitor something', done: sites.all.some((site) => site.devices), run: () => addDevice() },
     { label: 'Get alerts by mail', done: state.value?.routes, run: () => addMail() },
@@ -26,7 +27,7 @@
       done: Number(state.value?.users) > 1,
       run: () => loadDialog(import('../views/admin/UserDialog.svelte'), {}),
     },
-    { label: 'Turn on backups', done: state.value?.backups, run: () => route.go(route.to('backup')) },
+    { label: 'Turn on backups', done: hasFolder, run: () => route.go(route.to('backup')) },
   ]);
 
   // Only a browser that has seen the node empty is guided; for an established node, Coverage says what is missing.

@@ -35,21 +35,20 @@ type backupJSON struct {
 
 func newBackup(c *cli.Invocation) *cobra.Command {
 	var out string
-	var force, events, history bool
+	var force, events, history, settingsOnly bool
 	cmd := &cobra.Command{
 		Use:   "backup --out FILE",
 		Short: "Create an encrypted backup of a running node",
 		Long: `Create a backup of a running node and download it to FILE. It contains everything confirmed
-so far: the database, keys, configuration and profiles, with --events the event logs, and
-with --history the recorded values. The download is verified before it is renamed to FILE.
+so far: the database, keys, configuration and profiles, the event logs and the recorded
+values. The download is verified before it is renamed to FILE.
 
 The backup is encrypted to the node's recovery key, which "banyan init" and
 "banyan recovery renew" print. Restore it with "banyan restore".`,
 		Example: `  banyan backup --out berlin.banyan
-  banyan backup --out berlin.banyan --events
+  banyan backup --out berlin.banyan --settings-only
   banyan backup now                                  # into backup_dir of the node
-  banyan set /system:backup_dir /var/backups/banyan  # one a day from now on
-  banyan set /system:backup_events true              # with the event logs
+  banyan set /system:backup_dir /var/backups/banyan  # one a day, with events and history
   banyan backup verify berlin.banyan --key-file berlin.key`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -60,13 +59,16 @@ The backup is encrypted to the node's recovery key, which "banyan init" and
 				return err
 			}
 			removeDefaultTimeout(c, cmd)
-			return saveBackup(cmd.Context(), c, out, events, history)
+			return saveBackup(cmd.Context(), c, out, events && !settingsOnly, history && !settingsOnly)
 		},
 	}
 	cmd.Flags().StringVar(&out, "out", "", "`FILE` to write the backup to")
-	cmd.Flags().BoolVar(&events, "events", false, "include the event and alert logs, which can be large")
-	cmd.Flags().BoolVar(&history, "history", false, "include the recorded values of variables, which can be large")
+	cmd.Flags().BoolVar(&events, "events", true, "include the event and alert logs, which can be large")
+	cmd.Flags().BoolVar(&history, "history", true, "include the recorded values of variables, which can be large")
+	cmd.Flags().BoolVar(&settingsOnly, "settings-only", false, "leave out events and history")
 	cmd.Flags().BoolVar(&force, "force", false, "replace an existing FILE once the new backup is complete")
+	cmd.MarkFlagsMutuallyExclusive("settings-only", "events")
+	cmd.MarkFlagsMutuallyExclusive("settings-only", "history")
 	cmd.AddCommand(newBackupNow(c), newBackupVerify(c))
 	return cmd
 }
@@ -110,12 +112,12 @@ func saveBackup(ctx context.Context, c *cli.Invocation, out string, events, hist
 		showBackupProgress(watched, client, downloading, progress)
 	}()
 	began := false
-	route := "/backup"
+	route := "/backup?settings_only"
 	if events {
-		route += "?events"
+		route += "&events"
 	}
 	if history {
-		route += map[bool]string{true: "&", false: "?"}[events] + "history"
+		route += "&history"
 	}
 	err = client.Download(ctx, "backup", route, out, func(n, total int64) {
 		if !began {
@@ -201,8 +203,8 @@ func newBackupNow(c *cli.Invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:   "now",
 		Short: "Create a backup in the node's backup directory",
-		Long: `Create a backup in the directory named by /system:backup_dir on the node's host, as a
-scheduled backup does.`,
+		Long: `Create a backup in the directory named by /system:backup_dir on the node's host. It has
+events and history, unless /system:backup_events or /history/storage:backup is false.`,
 		Example: "  banyan set /system:backup_dir /var/backups/banyan\n  banyan backup now",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

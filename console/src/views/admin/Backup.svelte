@@ -17,6 +17,7 @@
     backup_time: 'Newest backup',
     backup_size: 'Size',
     backup_detail: 'Details',
+    backup_omitted: 'Left out',
   };
   const loaded = new Resource(loadPlan, 3000);
   const included = (is: boolean) => (is ? 'Included' : 'Not included');
@@ -33,7 +34,12 @@
     {const ready = $derived(plan.hasKey && Boolean(plan.folder))}
     <div class="scroll">
       <div class="stack pad state">
-        {#if !ready}
+        {#if plan.automatic && plan.hasKey}
+          <p>{plan.schedule}</p>
+          <p class="notice" data-tone="warning">
+            <Icon name="warning" />These backups have only the settings, and are on the node's disk. {SAME_DISK}
+          </p>
+        {:else if !ready}
           <p class="notice" data-tone="warning"><Icon name="warning" />This node keeps no backups of itself yet.</p>
         {:else}
           <p>{plan.schedule}</p>
@@ -49,9 +55,9 @@
               <dd><Value {...reading} /></dd>{/if}
           {/each}
           <dt>History of values</dt>
-          <dd>{included(plan.history)}</dd>
+          <dd>{included(ready && plan.history)}</dd>
           <dt>Events and past alerts</dt>
-          <dd>{included(plan.events)}</dd>
+          <dd>{included(ready && plan.events)}</dd>
         </dl>
         <div class="row wrapping">
           <button class={['button', { primary: !ready }]} onclick={() => openDialog(BackupDialog, { plan })}>
@@ -60,7 +66,7 @@
           {#if ready}
             <button class="button" onclick={() => backUp(context)}><Icon name="backup" />Back up now</button>{/if}
           {#if plan.hasKey}
-            {const parts = $derived({ events: plan.events || undefined, history: plan.history || undefined })}
+            {const parts = $derived({ events: String(plan.events), history: String(plan.history) })}
             <a class="button" href={withQuery('backup', parts)} download="{session.nodeName}.backup">
               <Icon name="download" />Download a backup
             </a>{/if}

@@ -1,6 +1,6 @@
 // How a node's scheduled backups are set up.
 import { asProblem } from '../../api/http';
-import { ask, change, create, describe } from '../../api/tree';
+import { ask, change, create, describe, readExisting } from '../../api/tree';
 import type { Context } from '../../api/types';
 import { DAY, duration, parseDuration } from '../../format/time';
 
@@ -11,8 +11,10 @@ export const SAME_DISK =
 
 export interface Plan {
   system: Context;
-  /** Empty until backups are set up. */
+  /** Empty until a user has chosen one. */
   folder: string;
+  /** Without a chosen folder, the node backs up its settings into its own. */
+  automatic: boolean;
   /** The folder that the node creates by itself. */
   ownFolder: string;
   sameDisk: boolean;
@@ -22,20 +24,29 @@ export interface Plan {
   history: boolean;
 }
 
+/** Whether backup_dir has a folder that a user has chosen. Its default is a relative path. */
+const isChosen = (folder: string) => folder.startsWith('/');
+
 export async function loadPlan(signal: AbortSignal): Promise<Plan> {
-  const [system, plan] = await Promise.all([describe('/system', signal), ask('/system:backup_plan', {}, signal)]);
+  const [system, plan, storage] = await Promise.all([
+    describe('/system', signal),
+    ask('/system:backup_plan', {}, signal),
+    readExisting([STORAGE], 'backup', signal),
+  ]);
   const setting = (name: string) => system.settings.find((one) => one.name === name)?.value ?? '';
   const every = parseDuration(String(setting('backup_every')));
   const when = every ? `every ${every === DAY ? 'day' : duration(every)}` : 'only on request';
+  const folder = String(setting('backup_dir'));
   return {
     system,
-    folder: String(setting('backup_dir')),
+    folder: isChosen(folder) ? folder : '',
+    automatic: Boolean(folder) && !isChosen(folder),
     ownFolder: String(plan.own_dir),
     sameDisk: Boolean(plan.same_disk),
     schedule: `The node makes a backup ${when}, and keeps the newest ${String(setting('backup_keep'))}.`,
     hasKey: Boolean(system.variables.find((one) => one.name === 'recovery_recipient')?.value),
     events: Boolean(setting('backup_events')),
-    history: Boolean(plan.history),
+    history: storage.get(STORAGE)?.value !== false,
   };
 }
 

@@ -88,11 +88,11 @@ var wordings = map[cause]struct{ detail, remedy string }{
 		"run `banyan doctor` at the site; it needs a recovery key, and its link needs backup_up and keep_backups",
 	},
 	causeOldBackup:   {"the newest backup of the settings is more than two days old", "run `banyan doctor` at the site"},
-	causeNoOwnBackup: {"the settings have no recent backup", "run `banyan recovery renew` if you have no recovery key, and set /system:backup_dir to a directory on another machine; or run a cluster"},
+	causeNoOwnBackup: {"the settings have no recent backup on another disk", "run `banyan recovery renew` if you have no recovery key, and set /system:backup_dir to a directory on another machine; or run a cluster"},
 	causeNoCopy:      {"the history has no copy on another node", "run `banyan create /history/NAME history-copy 'paths={site}/**'`"},
 	causePartialCopy: {"{about} copies only a part of the history", "widen its paths and variables, or raise its max_series"},
 	causeFailingCopy: {"the history copy {about} is failing", "see its variable detail"},
-	causeNoOwnCopy:   {"the history is in no recent backup", "set /history/storage:backup and /system:backup_dir, or run a cluster"},
+	causeNoOwnCopy:   {"the history is in no recent backup on another disk", "set /system:backup_dir to a directory with enough space, and leave /history/storage:backup on; or run a cluster"},
 
 	causeUnreachable: {"the site is unreachable", "ask again when it is back"},
 	causeNotAsked: {

@@ -24,6 +24,7 @@ import (
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
+	"banyan/server/internal/federation/backups"
 	"banyan/server/internal/federation/links"
 	"banyan/server/internal/federation/offsite"
 	"banyan/server/internal/timeseries/history"
@@ -33,13 +34,14 @@ import (
 // Config holds the module's dependencies.
 type Config struct {
 	controller.Env
-	Router  *router.Router
-	Links   *links.Links
-	Backups *offsite.KeptShelf
-	History *history.History
-	Checks  *checks.Service
-	Alerts  *alerts.Service
-	Notify  *notify.Service
+	Router     *router.Router
+	Links      *links.Links
+	Backups    *offsite.KeptShelf
+	OwnBackups *backups.Backups
+	History    *history.History
+	Checks     *checks.Service
+	Alerts     *alerts.Service
+	Notify     *notify.Service
 }
 
 // Every open console asks for the counts, and working them out asks every site. So they are cached.

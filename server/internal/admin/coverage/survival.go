@@ -44,9 +44,10 @@ func (v *survey) ownBackupEvidence() (settings, recorded evidence) {
 
 	made := v.Variable(system.Path, backups.VariableBackupTime).Time()
 	allowed := max(maxBackupAge, 2*system.SettingNamed(backups.SettingBackupEvery).Duration())
-	if system.SettingNamed(backups.SettingBackupDir).Text() != "" && v.Now().Sub(made.Std()) < allowed {
+	onOtherDisk := v.OwnBackups.Directory() != "" && !v.OwnBackups.OnSameDisk()
+	if onOtherDisk && v.Now().Sub(made.Std()) < allowed {
 		settings.doubt(note{Cause: causeBackupDir})
-		if v.History.InBackups() {
+		if v.OwnBackups.HasHistory() {
 			recorded.doubt(note{Cause: causeBackupDir})
 		}
 	}

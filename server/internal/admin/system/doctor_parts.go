@@ -28,14 +28,16 @@ func (n *System) checkBackups(now time.Time) []doctor.Finding {
 		return nil
 	}
 	const generateKeyHint = "generate a recovery key with `banyan recovery renew` and store it away from the node"
+	const elsewhereHint = "set /system:backup_dir, preferably on another disk, or have a consumer store backups"
 	if n.Variable(controller.SystemPath, backups.VariableRecipient).Text() == "" {
 		return []doctor.Finding{doctor.Found("backup", doctor.Warning, generateKeyHint, "there is no recovery key, so no backup can be made")}
 	}
 	if c.SettingNamed(backups.SettingBackupDir).Text() == "" {
-		return []doctor.Finding{doctor.Found("backup", doctor.Warning, "set /system:backup_dir, preferably on another disk, or have a consumer store backups", "this node keeps no backups of itself")}
+		return []doctor.Finding{doctor.Found("backup", doctor.Warning, elsewhereHint, "this node keeps no backups of itself")}
 	}
 	made := n.Variable(controller.SystemPath, backups.VariableBackupTime).Time()
 	every := c.SettingNamed(backups.SettingBackupEvery).Duration()
+	omitted := n.Variable(controller.SystemPath, backups.VariableBackupOmitted).Text()
 	switch {
 	case n.Variable(controller.SystemPath, backups.VariableBackupState).Text() == "failed":
 		return []doctor.Finding{doctor.Found("backup", doctor.Failed, "look at /system:backup_detail", "the newest one failed: %s", n.Variable(controller.SystemPath, backups.VariableBackupDetail).Text())}
@@ -43,6 +45,10 @@ func (n *System) checkBackups(now time.Time) []doctor.Finding {
 		return []doctor.Finding{doctor.Found("backup", doctor.Warning, "wait for the first one, or call /system:backup", "none was made yet")}
 	case every > 0 && now.Sub(made.Std()) > 2*every+time.Minute:
 		return []doctor.Finding{doctor.Found("backup", doctor.Warning, "call /system:backup and check the result", "the newest one is %s old", now.Sub(made.Std()).Round(time.Minute))}
+	case omitted != "":
+		return []doctor.Finding{doctor.Found("backup", doctor.Warning, "make space in backup_dir, or lower /system:backup_keep", "the newest one lacks %s", omitted)}
+	case c.SettingNamed(backups.SettingBackupDir).Text() == backups.DefaultDir:
+		return []doctor.Finding{doctor.Found("backup", doctor.Warning, elsewhereHint, "this node backs up only its settings, and to its own disk")}
 	}
 	return []doctor.Finding{doctor.Good("backup", "the newest one was made at %s", made)}
 }

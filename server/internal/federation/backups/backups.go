@@ -30,6 +30,7 @@ const (
 	VariableBackupState    = "backup_state"
 	variableBackupSize     = "backup_size"
 	VariableBackupDetail   = "backup_detail"
+	VariableBackupOmitted  = "backup_omitted"
 	VariableRecipient      = "recovery_recipient"
 	variableRestored       = "restored"
 	variableRestoredBackup = "restored_backup"
@@ -39,14 +40,14 @@ const (
 )
 
 var BackupSettings = []model.Setting{
-	{Name: SettingBackupDir, Type: model.TypeString, Right: model.RightAdminister, Local: true,
-		Description: "Directory on the host for the node's own backups; empty for none. A different disk from the node's is safer."},
+	{Name: SettingBackupDir, Type: model.TypeString, Right: model.RightAdminister, Local: true, Default: model.String(DefaultDir),
+		Description: "Directory on the host for the node's own backups, best on another disk; empty for none. By default, only the settings are backed up on a schedule, into the data directory."},
 	{Name: SettingBackupEvery, Type: model.TypeDuration, Right: model.RightAdminister, Local: true, Default: model.Duration(24 * time.Hour),
 		Description: "Interval between backups in backup_dir, at least 1m. 0 makes backups only when the backup function is called."},
 	{Name: SettingBackupKeep, Type: model.TypeInt64, Right: model.RightAdminister, Local: true, Default: model.Int64(7),
 		Description: "Number of backups to keep in backup_dir, from 1 to 1000. The newest are kept."},
-	{Name: SettingBackupEvents, Type: model.TypeBool, Right: model.RightAdminister, Local: true, Default: model.Bool(false),
-		Description: "Include the event and alert logs in the backups in backup_dir. Each backup then holds a full copy of them."},
+	{Name: SettingBackupEvents, Type: model.TypeBool, Right: model.RightAdminister, Local: true, Default: model.Bool(true),
+		Description: "Include the event and alert logs in the backups in backup_dir, as far as there is space. Scheduled backups have them only once backup_dir is set."},
 }
 
 var BackupVariables = []model.Variable{
@@ -57,6 +58,7 @@ var BackupVariables = []model.Variable{
 	{Name: VariableRecipient, Type: model.TypeString, Description: "Public recovery key that backups are encrypted to. The node never has the private key."},
 	{Name: variableRestored, Type: model.TypeTime, Description: "When this node was restored from a backup; no value if it never was."},
 	{Name: variableRestoredBackup, Type: model.TypeTime, Description: "Creation time of the backup that this node was restored from."},
+	{Name: VariableBackupOmitted, Type: model.TypeString, Description: "What the latest backup in backup_dir should have held but does not, and why; empty if it is complete."},
 }
 
 var BackupFunctions = []model.Function{{
@@ -67,6 +69,7 @@ var BackupFunctions = []model.Function{{
 		{Name: "time", Type: model.TypeTime, Description: "Time of the backup. It contains everything confirmed before then."},
 		{Name: "revision", Type: model.TypeString, Description: "Last revision that the backup contains."},
 		{Name: "recipient", Type: model.TypeString, Description: "Public recovery key that the backup is encrypted to."},
+		{Name: "omitted", Type: model.TypeString, Optional: true, Description: "What had to be left out, and why."},
 	},
 }, {
 	Name: FunctionSetRecovery, Right: model.RightAdminister, Local: true, Idempotent: true,
@@ -89,6 +92,7 @@ type Backups struct {
 	detail   string
 	last     time.Time // time of the latest successful backup
 	size     int64
+	omitted  string // see VariableBackupOmitted
 	progress string // progress of the running backup; empty if there is none
 }
 
@@ -97,20 +101,6 @@ func (b *Backups) NoteChange() { b.changes.Add(1) }
 
 // Changes counts the calls of NoteChange since the node's start.
 func (b *Backups) Changes() uint64 { return b.changes.Load() }
-
-// purpose says what a backup is for, and so whether it updates the backup state. With backup_dir
-// set, only backups written there do, so that a download cannot hide their failures.
-type purpose int
-
-const (
-	forDirectory purpose = iota
-	ForDownload
-	ForDownloadWithEvents
-	ForConsumers
-
-	// withHistory is added to the purpose of a download that includes history.
-	withHistory purpose = 1 << 4
-)
 
 // States of the latest backup.
 const (
@@ -129,6 +119,7 @@ func (b *Backups) SetRecovery(_ context.Context, who access.Principal, args cont
 	}
 	err := b.setRecipient(args.Text("recipient", ""))
 	b.Config.Changed()
+	controller.Signal(b.Wake)
 	return nil, err
 }
 
@@ -143,18 +134,18 @@ func (b *Backups) setRecipient(recipient string) error {
 }
 
 // source describes the node to package backup.
-func (b *Backups) source(recipient string, why purpose) backup.Source {
+func (b *Backups) source(recipient string, with Contents) backup.Source {
 	n := b.Config
 	s := backup.Source{
 		Node: n.ID, Name: n.Name, Dir: n.Dir, Config: n.File, Program: n.Version, Recipient: recipient,
 		Copy: n.Store.CopyForBackup, Now: func() model.Time { return model.TimeOf(n.Now()) },
 		LeftOut: func(name string, why error) { b.Log.Warn("a profile is not in the backup", "file", name, "error", why) },
 	}
-	if why&withHistory != 0 || why == forDirectory && n.HistoryScheduled() {
+	if with.History {
 		s.History = n.History
 		s.VerifyHistory = n.VerifyHistory
 	}
-	if why&^withHistory == ForDownloadWithEvents || why == forDirectory && n.SystemSetting(SettingBackupEvents).Bool() {
+	if with.Events {
 		s.Events = func(ctx context.Context, dir string) error {
 			for _, log := range n.Logs.All {
 				if err := log.Kept.LinkTo(ctx, filepath.Join(dir, log.Of.String()+"s")); err != nil {
@@ -167,33 +158,71 @@ func (b *Backups) source(recipient string, why purpose) backup.Source {
 	return s
 }
 
-// Make writes a backup to a file, after waiting for any running one.
-func (b *Backups) Make(ctx context.Context, file string, why purpose) (backup.Manifest, int64, error) {
+// lock waits for any running backup, and returns the function that lets the next one begin.
+func (b *Backups) lock(ctx context.Context) (unlock func(), err error) {
 	select {
 	case b.running <- struct{}{}:
-		defer func() { <-b.running }()
+		return func() { <-b.running }, nil
 	case <-ctx.Done():
-		return backup.Manifest{}, 0, ctx.Err()
+		return nil, ctx.Err()
 	}
-	m, size, err := b.produce(ctx, file, why)
-	err = sandbox.Explain(filepath.Dir(file), err)
-	why &^= withHistory
-	download := why == ForDownload || why == ForDownloadWithEvents
-	counts := why == forDirectory || download && b.Config.SystemSetting(SettingBackupDir).Text() == ""
+}
+
+// MakeForConsumers writes a backup of the settings to a file. It leaves the backup state as it is.
+func (b *Backups) MakeForConsumers(ctx context.Context, file string) error {
+	unlock, err := b.lock(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	_, _, err = b.produce(ctx, file, Contents{}, 0, nil)
+	return err
+}
+
+// MakeForDownload writes a backup to a file. It updates the backup state only if there is no backup_dir,
+// so that a download cannot hide the failures of scheduled backups.
+func (b *Backups) MakeForDownload(ctx context.Context, file string, with Contents) (backup.Manifest, int64, error) {
+	unlock, err := b.lock(ctx)
+	if err != nil {
+		return backup.Manifest{}, 0, err
+	}
+	defer unlock()
+
+	m, size, err := b.produce(ctx, file, with, 0, b.showProgress())
 	b.updateState(func() {
 		b.progress = ""
-		switch {
-		case !counts:
-		case err != nil:
-			b.state, b.detail = backupFailed, err.Error()
-		default:
-			b.state = backupOK
-			b.detail = problemsOf(&m)
-			b.last = m.Made.Std()
-			b.size = size
+		if b.Directory() == "" {
+			b.setOutcome(&m, size, err)
 		}
 	})
+	return m, size, err
+}
+
+// setOutcome records how a backup has ended. The caller holds mu.
+func (b *Backups) setOutcome(m *backup.Manifest, size int64, err error) {
 	if err != nil {
+		b.state, b.detail = backupFailed, err.Error()
+		return
+	}
+	b.state = backupOK
+	b.detail = problemsOf(m)
+	b.last = m.Made.Std()
+	b.size = size
+}
+
+// problemsOf describes the damage that a backup found in the data that it copied.
+func problemsOf(m *backup.Manifest) string {
+	if m.AuditProblem != "" && m.HistoryProblem != "" {
+		return m.AuditProblem + "; " + m.HistoryProblem
+	}
+	return m.AuditProblem + m.HistoryProblem
+}
+
+// produce makes a backup of at most maxBytes, if that is not 0, and logs the outcome.
+func (b *Backups) produce(ctx context.Context, file string, with Contents, maxBytes int64, onProgress backup.Tell) (backup.Manifest, int64, error) {
+	m, size, err := b.write(ctx, file, with, maxBytes, onProgress)
+	if err != nil {
+		err = sandbox.Explain(filepath.Dir(file), err)
 		b.Log.Error("a backup failed", "error", err)
 		return m, 0, err
 	}
@@ -207,16 +236,7 @@ func (b *Backups) Make(ctx context.Context, file string, why purpose) (backup.Ma
 	return m, size, nil
 }
 
-// problemsOf describes the damage that a backup found in the data that it copied.
-func problemsOf(m *backup.Manifest) string {
-	if m.AuditProblem != "" && m.HistoryProblem != "" {
-		return m.AuditProblem + "; " + m.HistoryProblem
-	}
-	return m.AuditProblem + m.HistoryProblem
-}
-
-// produce makes a backup, and publishes its progress unless it is for consumers.
-func (b *Backups) produce(ctx context.Context, file string, why purpose) (backup.Manifest, int64, error) {
+func (b *Backups) write(ctx context.Context, file string, with Contents, maxBytes int64, onProgress backup.Tell) (backup.Manifest, int64, error) {
 	recipient, err := backup.Recipient(b.Config.Dir)
 	if err != nil {
 		return backup.Manifest{}, 0, err
@@ -224,13 +244,10 @@ func (b *Backups) produce(ctx context.Context, file string, why purpose) (backup
 	if err := b.ensureDir(filepath.Dir(file)); err != nil {
 		return backup.Manifest{}, 0, err
 	}
-	lastUpdate := b.Config.Now()
-	m, err := backup.Make(ctx, b.source(recipient, why), file, func(p backup.Progress) {
-		if now := b.Config.Now(); why != ForConsumers && now.Sub(lastUpdate) >= progressEvery {
-			lastUpdate = now
-			b.updateState(func() { b.progress = progressText(p) })
-		}
-	})
+
+	source := b.source(recipient, with)
+	source.MaxBytes = maxBytes
+	m, err := backup.Make(ctx, source, file, onProgress)
 	if err != nil {
 		return m, 0, err
 	}
@@ -239,6 +256,17 @@ func (b *Backups) produce(ctx context.Context, file string, why purpose) (backup
 		return m, 0, err
 	}
 	return m, info.Size(), nil
+}
+
+// showProgress returns a callback that publishes the progress of a backup.
+func (b *Backups) showProgress() backup.Tell {
+	lastUpdate := b.Config.Now()
+	return func(p backup.Progress) {
+		if now := b.Config.Now(); now.Sub(lastUpdate) >= progressEvery {
+			lastUpdate = now
+			b.updateState(func() { b.progress = progressText(p) })
+		}
+	}
 }
 
 // progressEvery is the minimum interval between progress updates.
@@ -265,8 +293,11 @@ func (b *Backups) Values() map[string]model.Value {
 	defer b.mu.Unlock()
 	none := model.Value{} // an empty value with good quality
 	values := map[string]model.Value{
-		VariableBackupState: model.String(b.state), VariableBackupDetail: model.String(b.detail),
+		VariableBackupState: model.String(b.state), VariableBackupDetail: model.String(b.detail), VariableBackupOmitted: model.String(""),
 		VariableBackupTime: none, variableBackupSize: none, variableRestored: none, variableRestoredBackup: none,
+	}
+	if b.Directory() != "" {
+		values[VariableBackupOmitted] = model.String(b.omitted)
 	}
 	if b.progress != "" {
 		values[VariableBackupState] = model.String(backupMaking)
@@ -297,10 +328,12 @@ func (b *Backups) observe(changed []tree.Context, _ []tree.Tombstone) {
 
 // CheckSettings validates the backup settings of /system.
 func (b *Backups) CheckSettings(p *controller.Proposal) error {
-	if v, given := p.Given(SettingBackupDir); given && v.Text() != "" && !filepath.IsAbs(v.Text()) {
+	v, _ := p.Given(SettingBackupDir)
+	chosen := v.Text() != "" && v.Text() != DefaultDir
+	if chosen && !filepath.IsAbs(v.Text()) {
 		return model.Errorf(model.KindInvalid, "%s must be an absolute path", SettingBackupDir)
 	}
-	if v, given := p.Given(SettingBackupDir); given && v.Text() != "" && !b.isOwnDir(v.Text()) {
+	if chosen && !b.isOwnDir(v.Text()) {
 		if info, err := os.Stat(v.Text()); err != nil || !info.IsDir() {
 			return &model.Error{
 				Kind: model.KindInvalid, Detail: SettingBackupDir + ": there is no directory " + v.Text() + " on this node's host, or the node may not see it",

@@ -14,6 +14,9 @@ import (
 	"banyan/server/internal/core/controller"
 )
 
+// DefaultDir is the default of backup_dir, and the name of a folder in the node's directory.
+const DefaultDir = "own-backups"
+
 // FunctionPlan is the function of /system that describes scheduled backups.
 const FunctionPlan = "backup_plan"
 
@@ -29,18 +32,35 @@ var planFunction = model.Function{
 
 // Plan implements /system:backup_plan.
 func (b *Backups) Plan(context.Context, access.Principal, controller.Arguments) ([]model.Argument, error) {
-	dir := b.Config.SystemSetting(SettingBackupDir).Text()
 	return []model.Argument{
 		{Name: "own_dir", Value: model.String(b.ownDir())},
-		{Name: "same_disk", Value: model.Bool(b.isOwnDir(dir) || diskspace.Same(dir, b.Config.Dir))},
-		{Name: "history", Value: model.Bool(b.Config.HistoryScheduled())},
+		{Name: "same_disk", Value: model.Bool(b.OnSameDisk())},
+		{Name: "history", Value: model.Bool(b.scheduled().History)},
 	}, nil
+}
+
+// Directory returns the absolute path of backup_dir, or "" if there is none.
+func (b *Backups) Directory() string {
+	if b.usesDefaultDir() {
+		return b.ownDir()
+	}
+	return b.Config.SystemSetting(SettingBackupDir).Text()
+}
+
+func (b *Backups) usesDefaultDir() bool {
+	return b.Config.SystemSetting(SettingBackupDir).Text() == DefaultDir
+}
+
+// OnSameDisk reports whether backup_dir is on the file system of the node's data.
+func (b *Backups) OnSameDisk() bool {
+	dir := b.Directory()
+	return b.isOwnDir(dir) || diskspace.Same(dir, b.Config.Dir)
 }
 
 // ownDir returns the default backup directory. It is inside the data directory, the only place
 // where a service or a container can always write.
 func (b *Backups) ownDir() string {
-	dir, _ := filepath.Abs(filepath.Join(b.Config.Dir, "own-backups")) // empty if the working directory is gone
+	dir, _ := filepath.Abs(filepath.Join(b.Config.Dir, DefaultDir)) // empty if the working directory is gone
 	return dir
 }
 

@@ -3,8 +3,10 @@ package backups
 import (
 	"crypto/sha256"
 	"encoding/base64"
+	"errors"
 	"io"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -15,9 +17,8 @@ import (
 	"banyan/rest"
 )
 
-// serveBackup serves GET /backup: it makes an encrypted backup and sends it. ?events adds the event
-// logs, and ?history the history. The headers have the length and digest, so the client can detect
-// truncation.
+// serveBackup serves GET /backup: it makes an encrypted backup and sends it. The headers have the
+// length and digest, so the client can detect truncation.
 func (b *Backups) serveBackup(w http.ResponseWriter, r *http.Request) {
 	dir, err := os.MkdirTemp(b.Config.Dir, backup.ScratchPrefix+"*")
 	if err != nil {
@@ -26,14 +27,11 @@ func (b *Backups) serveBackup(w http.ResponseWriter, r *http.Request) {
 	}
 	defer os.RemoveAll(dir)
 	file := filepath.Join(dir, b.Config.Name+BackupSuffix)
-	why := ForDownload
-	if r.URL.Query().Has("events") {
-		why = ForDownloadWithEvents
+	with := contentsAskedFor(r.URL.Query())
+	m, size, err := b.MakeForDownload(r.Context(), file, with)
+	if refusal, is := errors.AsType[*model.Error](err); is && refusal.Kind == model.KindExhausted && with != (Contents{}) {
+		refusal.Remedy += "; or leave out events and history with `banyan backup --settings-only`"
 	}
-	if r.URL.Query().Has("history") {
-		why |= withHistory
-	}
-	m, size, err := b.Make(r.Context(), file, why)
 	if err != nil {
 		b.refuse(w, rest.Interrupted(r.Context(), err))
 		return
@@ -58,6 +56,19 @@ func (b *Backups) serveBackup(w http.ResponseWriter, r *http.Request) {
 	if _, err := io.Copy(w, made); err != nil {
 		b.Log.Warn("a backup download was interrupted", "error", err)
 	}
+}
+
+// contentsAskedFor reads the query of a download. It has events and history, unless settings_only
+// is given. The parameters events and history override that for one part.
+func contentsAskedFor(query url.Values) Contents {
+	option := func(name string, otherwise bool) bool {
+		if !query.Has(name) {
+			return otherwise
+		}
+		return query.Get(name) != "false"
+	}
+	whole := !option("settings_only", false)
+	return Contents{Events: option("events", whole), History: option("history", whole)}
 }
 
 func digestOf(name string) ([]byte, error) {

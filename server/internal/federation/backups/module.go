@@ -6,6 +6,7 @@ import (
 
 	"banyan/access"
 	"banyan/backup"
+	"banyan/internal/diskspace"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/server/internal/core/auth"
@@ -24,6 +25,8 @@ type Config struct {
 	History          func(ctx context.Context, file string) error
 	VerifyHistory    func(ctx context.Context, file string) (problem string, err error)
 	HistoryScheduled func() bool
+	// Disk returns the state of a directory's file system. The default is diskspace.Of.
+	Disk func(dir string) diskspace.Disk
 	// Changed is called when the variables that describe backups have changed.
 	Changed func()
 }
@@ -31,8 +34,12 @@ type Config struct {
 // New makes the module, and removes what an interrupted backup left behind.
 func New(cfg Config) *Backups {
 	backup.Tidy(cfg.Dir)
+	if cfg.Disk == nil {
+		cfg.Disk = diskspace.Of
+	}
 	return &Backups{
 		Config: cfg, Log: cfg.Log.Named("backup"), running: make(chan struct{}, 1), Wake: make(chan struct{}, 1), began: cfg.Now(), state: backupNone,
+		omitted: loadOmitted(cfg.Dir),
 	}
 }
 

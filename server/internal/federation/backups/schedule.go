@@ -36,7 +36,7 @@ func (b *Backups) run(ctx context.Context) error {
 		if due, scheduled := b.Due(failed); scheduled {
 			if wait = due.Sub(b.Config.Now()); wait <= 0 {
 				failed = time.Time{}
-				if _, err := b.Now(ctx, access.Principal{}, nil); err != nil {
+				if _, err := b.makeInDirectory(ctx, b.scheduled()); err != nil {
 					failed = b.Config.Now()
 				}
 				if ctx.Err() != nil {
@@ -62,8 +62,11 @@ func (b *Backups) run(ctx context.Context) error {
 // the last failed attempt, or zero.
 func (b *Backups) Due(failed time.Time) (time.Time, bool) {
 	every := b.Config.SystemSetting(SettingBackupEvery).Duration()
-	if b.Config.SystemSetting(SettingBackupDir).Text() == "" || every <= 0 {
+	if b.Directory() == "" || every <= 0 {
 		return time.Time{}, false
+	}
+	if recipient, err := backup.Recipient(b.Config.Dir); err == nil && recipient == "" && b.usesDefaultDir() {
+		return time.Time{}, false // nobody has asked for backups, so the lack of a key is no failure
 	}
 	last := time.Time{}
 	if stored := b.Kept(); len(stored) > 0 {
@@ -101,7 +104,18 @@ func later(a, b time.Time) time.Time {
 
 // Now makes a backup in backup_dir. It implements /system:backup.
 func (b *Backups) Now(ctx context.Context, _ access.Principal, _ controller.Arguments) ([]model.Argument, error) {
-	dir := b.Config.SystemSetting(SettingBackupDir).Text()
+	return b.makeInDirectory(ctx, b.configured())
+}
+
+// makeInDirectory makes a backup in backup_dir, deletes the oldest, and returns the results of Now.
+func (b *Backups) makeInDirectory(ctx context.Context, wanted Contents) ([]model.Argument, error) {
+	unlock, err := b.lock(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+
+	dir := b.Directory()
 	if dir == "" {
 		return nil, &model.Error{
 			Kind: model.KindUnsupported, Detail: "the node has no directory for backups",
@@ -111,15 +125,29 @@ func (b *Backups) Now(ctx context.Context, _ access.Principal, _ controller.Argu
 	backup.Sweep(filepath.Join(dir, b.Config.Name+"-*"+BackupSuffix))
 	name := b.Config.Name + "-" + b.Config.Now().UTC().Format(backupStamp) + BackupSuffix
 	file := filepath.Join(dir, name)
-	m, size, err := b.Make(ctx, file, forDirectory)
+	m, size, omitted, err := b.produceWhatFits(ctx, file, wanted)
+	if err == nil {
+		b.saveOmitted(omitted)
+		b.deleteOldest()
+	}
+	b.updateState(func() {
+		b.progress = ""
+		b.setOutcome(&m, size, err)
+		if err == nil {
+			b.omitted = omitted
+		}
+	})
 	if err != nil {
 		return nil, err
 	}
-	b.deleteOldest()
-	return []model.Argument{
+	results := []model.Argument{
 		{Name: "file", Value: model.String(file)}, {Name: "size", Value: model.Int64(size)}, {Name: "time", Value: model.Instant(m.Made)},
 		{Name: "revision", Value: model.String(m.Revision.String())}, {Name: "recipient", Value: model.String(m.Recipient)},
-	}, nil
+	}
+	if omitted != "" {
+		results = append(results, model.Argument{Name: "omitted", Value: model.String(omitted)})
+	}
+	return results, nil
 }
 
 // storedBackup is one of this node's backups in backup_dir.
@@ -132,7 +160,7 @@ type storedBackup struct {
 // Kept lists this node's scheduled backups in backup_dir, the newest last. It ignores other nodes'
 // files, and backups that users put there.
 func (b *Backups) Kept() []storedBackup {
-	dir := b.Config.SystemSetting(SettingBackupDir).Text()
+	dir := b.Directory()
 	if dir == "" {
 		return nil
 	}
@@ -177,11 +205,12 @@ func isStamped(file string) bool {
 	return err == nil
 }
 
+func (b *Backups) keep() int { return max(1, int(b.Config.SystemSetting(SettingBackupKeep).Int64())) }
+
 // deleteOldest deletes the oldest backups beyond backup_keep.
 func (b *Backups) deleteOldest() {
 	stored := b.Kept()
-	keep := max(1, int(b.Config.SystemSetting(SettingBackupKeep).Int64()))
-	for len(stored) > keep {
+	for len(stored) > b.keep() {
 		if err := os.Remove(stored[0].File); err != nil {
 			b.Log.Warn("an old backup cannot be removed", "file", stored[0].File, "error", err)
 			return

@@ -181,7 +181,7 @@ func (s *Sent) due() bool {
 
 func (s *Sent) makeBackup(ctx context.Context) error {
 	changes := s.backups.Changes()
-	_, _, err := s.backups.Make(ctx, s.file, backups.ForConsumers)
+	err := s.backups.MakeForConsumers(ctx, s.file)
 	s.mu.Lock()
 	s.failed = time.Time{}
 	if err != nil {

@@ -124,11 +124,11 @@ func New(cfg Config) *History {
 // Archive returns the storage, for modules that append series of their own or back it up.
 func (h *History) Archive() *archive.Archive { return h.archive }
 
-// InBackups reports whether scheduled backups include history.
+// InBackups reports whether the backups in backup_dir are to include history.
 func (h *History) InBackups() bool {
 	c, exists := h.cfg.Tree.Lookup(storagePath)
 	configured := exists && controller.Own(&c) && c.Schema.Kind == kindStorage
-	return configured && c.SettingNamed("backup").Bool()
+	return !configured || c.SettingNamed("backup").Bool()
 }
 
 // Module registers history with a node.

@@ -59,7 +59,7 @@ var storageSchema = model.Schema{
 		setting("max_series", model.Int64(600_000), "How many variables are recorded at a time; 0 switches recording off."),
 		setting("max_rate", model.Int64(500_000), "Samples recorded a second. Beyond it, samples are shed and show as gaps."),
 		setting("recent_bytes", model.Int64(64<<20), "Memory for a thinned copy of the last day of mounted numbers, which charts show while their owner is down; 0 switches it off."),
-		setting("backup", model.Bool(false), "Whether the backups in backup_dir include history."),
+		setting("backup", model.Bool(true), "Whether the backups in backup_dir include history, as far as there is space. Scheduled backups have it only once backup_dir is set."),
 	},
 }
 

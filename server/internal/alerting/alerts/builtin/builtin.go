@@ -127,6 +127,10 @@ var Definitions = map[string]map[string]model.Value{
 		"watch": model.String("/system:backup_state"), "when": model.String(`value == "failed"`), "clear": model.String(`value == "ok"`),
 		"severity": model.String("error"), "message": model.String("the backup of {node} failed: {vars.backup_detail}"),
 	},
+	"backup-incomplete": {
+		"watch": model.String("/system:backup_omitted"), "when": model.String(`value != ""`), "severity": model.String("error"),
+		"message": model.String("the backup of {node} lacks {value}"),
+	},
 	"cluster-degraded": {
 		"watch": model.String("/system:cluster_problem"), "when": model.String(`value != ""`), "severity": model.String("critical"),
 		"message": model.String("the cluster {node} is degraded: {value}"), "delay": model.Duration(10 * time.Second),

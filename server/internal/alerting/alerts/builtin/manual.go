@@ -18,6 +18,7 @@ var RaisedWhen = map[string]string{
 	"host-disk-full":       "A file system of a `host` device is 95 % full, or reaches the threshold of [its check](checks.md#alerts).",
 	"certificate-expiring": "The node's root CA, its API certificate from files, or a monitored server's certificate expires within 14 days.",
 	"backup-failed":        "The latest backup failed.",
+	"backup-incomplete":    "The latest backup has the settings, but had to [leave out events or history](operations.md#scheduled-backups).",
 	"cluster-degraded": "A member of the [cluster](failover.md) is down or [cannot reach another](failover.md#missing-network-paths), " +
 		"or its fault tolerance is lost.",
 	"cluster-diverged":    "A cluster member holds other data than the rest.",
