@@ -100,7 +100,7 @@ func TestHeavyFleetReplaysDefinitionsThroughARelay(t *testing.T) {
 		hot + `when: value > 90}}`:                 "berlin unchanged - - ",
 		hot + `when: value > 90, enabled: false}}`: "berlin complete 0 1 ",
 		hot + `when: value > 80, delay: 2h}}`:      "berlin complete 0 1 ",
-		hot + `warning_at: 84.5}}`:                 "berlin complete 3 1 ",
+		hot + `warning_at: 84.5, when: null}}`:     "berlin complete 3 1 ",
 		hot + `when: value >}}`:                    "berlin unknown - - ",
 
 		`/alerts/new: {kind: alert, settings: {query: setpoint > 90}}`:                    "berlin complete 1 0 ",
@@ -140,7 +140,7 @@ func TestHeavyFleetReplayShowsNothingOfHiddenDevicesAndSites(t *testing.T) {
 		t.Errorf("a hidden device has changed the answer:\n%s", got)
 	}
 
-	unsaved := []model.Argument{textArgument("sites", "/**"), textArgument("file", "contexts: {/alerts/hot: {kind: alert, settings: {query: setpoint > 80}}}")}
+	unsaved := []model.Argument{textArgument("sites", "/**"), textArgument("file", "contexts: {/alerts/hot: {kind: alert, settings: {query: setpoint > 80, watch: null, when: null}}}")}
 	viewer := f.hq.confinedUser("viewer", rule("/**", model.RightView))
 	f.expect(f.call(viewer, "/system", "try_assignment", unsaved...), "needs configure on /fleet")
 	f.expect(f.call(viewer, "/fleet/base", "try"), "denied")

@@ -303,7 +303,9 @@ func (n *Node) compose(context.Context) error {
 		Env: env, Options: &n.cfg, Doors: n.listeners, Auth: n.auth, Term: n.term, Found: n.found, HostsChanged: n.api.CoverMembers,
 		Announce: func() { n.peers.Hub.AnnounceMembers() }, HistoryBehind: n.replica.Behind,
 	})
-	n.fleet = fleet.New(fleet.Config{Env: env, Router: n.router, Status: n.status.Fill, Sealer: n.sealer, CheckApproved: n.peers.Links.CheckApproved})
+	n.fleet = fleet.New(fleet.Config{
+		Env: env, Router: n.router, Status: n.status.Fill, Sealer: n.sealer, CheckApproved: n.peers.Links.CheckApproved, Drivers: n.cfg.Drivers,
+	})
 	n.upgrades = upgrades.New(upgrades.Config{
 		Env: env, Router: n.router, Links: n.peers.Links, Fleet: n.fleet, Keys: n.cfg.Upgrades.Keys, TrialLength: n.cfg.Upgrades.TrialLength(), Host: n.cfg.Host,
 	})

@@ -23,6 +23,14 @@ type Options struct {
 	Prune bool
 	// AllowEmptyLists accepts a plan that has EmptyLists, which is otherwise refused.
 	AllowEmptyLists bool
+	// Leave reports whether a setting or a tag that the file omits from an existing context keeps its
+	// value. The name is as in Names. If Leave is nil, they are all reset.
+	Leave func(path model.Path, name string) bool
+	// WriteOnlySecrets means that the state does not say which secrets are set. They are then set and
+	// removed only with RenewSecrets, and each needs its value.
+	WriteOnlySecrets bool
+	// SkipWithoutKind ignores an entry that has no kind if its context is missing, instead of refusing it.
+	SkipWithoutKind bool
 }
 
 // Op is the type of an edit.
@@ -141,6 +149,9 @@ func (f *File) Plan(state *State, options Options) (*Plan, error) {
 // context plans the edit, if any, that gives one context its desired state.
 func (p *planner) context(w *desiredContext) {
 	existing := p.state.Contexts[w.path]
+	if existing == nil && !w.kind.given && p.options.SkipWithoutKind {
+		return
+	}
 	if p.replaced(w, existing) {
 		p.remove(existing)
 		existing = nil
@@ -261,6 +272,9 @@ func (p *planner) settings(w *desiredContext, existing *Context, kind *Kind, e *
 	for _, name := range slices.Sorted(maps.Keys(settingsOf(kind))) {
 		s := kind.setting(name)
 		what, isGiven := given[name]
+		if !isGiven && p.leaves(existing, name) {
+			continue
+		}
 		if s.Secret {
 			if isGiven {
 				p.secret(w, existing, s, what, e)
@@ -378,7 +392,7 @@ func (p *planner) secret(w *desiredContext, existing *Context, s *Setting, what 
 	}
 
 	if ref.unset {
-		if set {
+		if set && (p.options.RenewSecrets || !p.options.WriteOnlySecrets) {
 			e.Settings = append(e.Settings, model.Argument{Name: s.Name})
 			e.Secrets = append(e.Secrets, s.Name)
 			e.changes = append(e.changes, difference{name: s.Name, after: "secret removed"})
@@ -390,7 +404,7 @@ func (p *planner) secret(w *desiredContext, existing *Context, s *Setting, what 
 		return
 	}
 	if !known {
-		if set {
+		if set && !p.options.WriteOnlySecrets {
 			keep()
 			return
 		}

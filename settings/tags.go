@@ -43,7 +43,9 @@ func (p *planner) tags(w *desiredContext, existing *Context, e *Edit) {
 	}
 	after := model.Tags{}
 	for key := range current {
-		after[key] = ""
+		if !p.leaves(existing, TagPrefix+key) {
+			after[key] = ""
+		}
 	}
 	for i, key := range w.tags.keys {
 		value, at, ok := p.expand(w.tags.values[i].value, w.tags.values[i].at, w.instance)
@@ -66,7 +68,7 @@ func (p *planner) tags(w *desiredContext, existing *Context, e *Edit) {
 			e.Tags = model.Tags{}
 		}
 		e.Tags[key] = after[key]
-		e.changes = append(e.changes, difference{name: "tags." + key, before: shown(current[key]), after: shown(after[key])})
+		e.changes = append(e.changes, difference{name: TagPrefix + key, before: shown(current[key]), after: shown(after[key])})
 	}
 }
 

@@ -34,6 +34,7 @@ nodes:
         kind: fleet-assignment
         label: Alerts for every building
         sites: /regions/*/sites/*
+        staged: false
         file: |
           contexts:
             /alerts/overvoltage:

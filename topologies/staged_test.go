@@ -71,7 +71,7 @@ func inStagedFleet(t *testing.T, count int, f func(*stagedFleet)) {
 		for _, site := range sites {
 			n.set(site, "/system:accept_fleet", "true")
 		}
-		n.create("hq", "/fleet/base", "fleet-assignment", "sites=/sites/*", "enforce=true", "file="+server.file("/ok", ""), "secrets=web: old")
+		n.create("hq", "/fleet/base", "fleet-assignment", "sites=/sites/*", "enforce=true", "staged=false", "file="+server.file("/ok", ""), "secrets=web: old")
 		time.Sleep(time.Minute)
 		n.mentions("hq", "/fleet/base:in_sync", fmt.Sprint(count))
 		f(&stagedFleet{n, server, sites})
@@ -259,13 +259,13 @@ func TestSiteRefusesABadTrial(t *testing.T) {
 	})
 }
 
-// dropRecords restarts a node without some record spaces, and returns how many records they had.
-func (f *stagedFleet) dropRecords(node, spaces string) int64 {
+// dropRecords restarts a node without the records whose space or key matches, and returns their number.
+func (f *stagedFleet) dropRecords(node, pattern string) int64 {
 	f.Helper()
 	f.must(f.stop(node))
 	db, err := sql.Open("sqlite3", filepath.Join(f.dir(node), "node.db"))
 	f.must(err)
-	deleted, err := db.Exec("DELETE FROM records WHERE space GLOB ?", spaces)
+	deleted, err := db.Exec("DELETE FROM records WHERE space GLOB ?1 OR key GLOB ?1", pattern)
 	f.must(err)
 	count, err := deleted.RowsAffected()
 	f.must(errors.Join(err, db.Close()))

@@ -26,6 +26,9 @@ var _ devices.Discoverer = Driver{}
 // Kind is "dns".
 func (Driver) Kind() string { return Kind }
 
+// Expectations names the settings that a response is checked against.
+func (Driver) Expectations() []string { return []string{"expected_answers"} }
+
 // Schema declares the device.
 func (Driver) Schema() *model.Schema { return schema }
 

@@ -33,6 +33,11 @@ var _ devices.Discoverer = Driver{}
 // Kind is "http".
 func (Driver) Kind() string { return Kind }
 
+// Expectations names the settings that a response is checked against.
+func (Driver) Expectations() []string {
+	return []string{"body_contains", "body_pattern", "body_excludes"}
+}
+
 // Schema declares the device.
 func (Driver) Schema() *model.Schema { return schema }
 

@@ -29,6 +29,9 @@ var _ devices.Discoverer = Driver{}
 // Kind is "tcp".
 func (Driver) Kind() string { return Kind }
 
+// Expectations names the settings that a response is checked against.
+func (Driver) Expectations() []string { return []string{"expect", "expect_pattern"} }
+
 // Schema declares the device.
 func (Driver) Schema() *model.Schema { return schema }
 

@@ -122,7 +122,7 @@ func (r *sitesResult) settle(ctx context.Context) error {
 func (r *sitesResult) assign(ctx context.Context) error {
 	const path = "/fleet/base"
 	_, err := r.hq.trees.Create(ctx, &apiv1.CreateRequest{Path: path, Kind: "fleet-assignment", Texts: map[string]string{
-		"sites": "/sites/*, /tenants/*/sites/*", "file": sitesAssignment,
+		"sites": "/sites/*, /tenants/*/sites/*", "file": sitesAssignment, "staged": "false",
 	}})
 	if err != nil {
 		return err

@@ -29,11 +29,15 @@ func newFleetAssign(c *cli.Invocation) *cobra.Command {
 		Short: "Assign a settings file or device profiles to sites",
 		Long: `Create or change the assignment /fleet/NAME. This node stores the files, and applies them with
 your rights at every matching site that has opted in, also at those that are offline now or join
-later. Paths in the file are as each site has them. When changing an assignment, flags that you
-leave out keep their values. "banyan remove /fleet/NAME" ends it, and leaves the sites as they are.`,
+later. Paths in the file are as each site has them. In a context that a site has already, only
+what the file names is changed, and the entry needs no kind. A change that affects more than
+three sites is staged, unless --staged says otherwise.
+
+When changing an assignment, flags that you leave out keep their values. "banyan remove
+/fleet/NAME" ends it, and leaves the sites as they are.`,
 		Example: `  banyan fleet assign base --sites '/sites/*' --file base.yaml --paused
   banyan fleet assign base --paused=false
-  banyan fleet assign base --file base.yaml --staged
+  banyan fleet assign base --file base.yaml --staged=false
   banyan fleet assign ups --sites '/regions/*/sites/*' --tags env=prod --device-profile acme-ups.yaml`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -65,7 +69,7 @@ leave out keep their values. "banyan remove /fleet/NAME" ends it, and leaves the
 	flags.StringVar(&f.secrets, "secrets", "", "YAML `FILE` with the values of the settings file's secrets")
 	flags.BoolVar(&f.enforce, "enforce", false, "revert changes made at a site, instead of showing them as drift")
 	flags.BoolVar(&f.paused, "paused", false, "only show what would change")
-	flags.BoolVar(&f.staged, "staged", false, "try each change at three sites first, then give it to the rest in rings")
+	flags.BoolVar(&f.staged, "staged", false, "try each change at three sites first, then give it to the rest in rings (default: if it affects more than three)")
 	return cmd
 }
 

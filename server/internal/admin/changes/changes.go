@@ -55,8 +55,9 @@ type Checks interface {
 
 // Assignments is what the module needs to know of this node's fleet assignments.
 type Assignments interface {
-	// Enforced returns the paths that they enforce, each with its assignment.
-	Enforced() map[model.Path]model.Path
+	// Enforcers returns a function that finds one which would revert a change to these names of a
+	// context, or with nil to the whole context.
+	Enforcers() func(path model.Path, names []string) (assignment model.Path, found bool)
 	LeftBehind(present, after *tree.Context) (paths []string, batch batchid.Batch, author access.Principal)
 }
 

@@ -12,6 +12,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
+	"banyan/settings"
 )
 
 // An undo is sent as an ordinary batch, so that every node on the way checks and audits it as one. Its
@@ -71,10 +72,10 @@ func (s *Service) refuseEnforced(v *viewer, steps []row) {
 	if !slices.ContainsFunc(steps, func(r row) bool { return r.Outcome == outcomeReady }) {
 		return
 	}
-	enforced := s.cfg.Assignments.Enforced()
+	enforcerOf := s.cfg.Assignments.Enforcers()
 	for i := range steps {
 		r := &steps[i]
-		assignment, is := enforced[r.Path]
+		assignment, is := enforcerOf(r.Path, r.names())
 		if !is || r.Outcome != outcomeReady {
 			continue
 		}
@@ -85,6 +86,26 @@ func (s *Service) refuseEnforced(v *viewer, steps []row) {
 		r.Outcome = outcomeRefused
 		r.Detail = fmt.Sprintf("%s of %s enforces it: change that assignment, or undo its last change", name, s.cfg.Name)
 	}
+}
+
+// names returns what a step sets, as in settings.Names, or nil if it does more than set.
+func (r *row) names() (names []string) {
+	if r.Op != opSet {
+		return nil
+	}
+	for _, it := range r.Items {
+		switch it.Sort {
+		case "":
+			names = append(names, it.Name)
+		case sortTag:
+			names = append(names, settings.TagPrefix+it.Name)
+		case sortLabel:
+			names = append(names, settings.LabelName)
+		default:
+			return nil
+		}
+	}
+	return names
 }
 
 // undo plans an undo at all the nodes that own a part of it, and has them carry it out unless dryRun is

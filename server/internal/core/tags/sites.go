@@ -19,19 +19,29 @@ var MountSettings = []model.Setting{
 	{Name: SettingSiteTags, Type: model.TypeString, Right: model.RightAdminister,
 		Description: "Tags that this node gives the site, one KEY=VALUE per line. They override the tags of the site's /system."},
 	{Name: SettingIgnoreTags, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
-		Description: "Whether fleet assignments ignore the tags that the site gives itself."},
+		Description: "Whether all fleet assignments ignore the tags that the site gives itself. Those tags never select an assignment that has secrets."},
 }
 
 // ForAssignments is At for the root of a site, but ignores the tags from behind a mount that has
 // SettingIgnoreTags. A probe could otherwise tag itself to get the settings of other sites.
-func (r *Reader) ForAssignments(root model.Path) model.Tags {
-	all := r.At(root)
+func (r *Reader) ForAssignments(root model.Path) model.Tags { return r.unlessIgnored(r.At(root), root) }
+
+// GivenTo is ForAssignments without the tags that the site gives itself, whatever its mount says.
+func (r *Reader) GivenTo(root model.Path) model.Tags { return r.unlessIgnored(r.fromAbove(root), root) }
+
+// unlessIgnored returns all, or the tags from above the mount on the way that has SettingIgnoreTags.
+func (r *Reader) unlessIgnored(all model.Tags, root model.Path) model.Tags {
 	for point := root; !point.IsRoot(); point = point.Parent() { // the outermost mount decides
 		if mount, there := r.MountAt(point); there && mount.SettingNamed(SettingIgnoreTags).Equal(model.Bool(true)) {
-			all = r.addSiteTags(r.passedDown(level{point.Parent(), -1}), point).tags
+			all = r.fromAbove(point)
 		}
 	}
 	return all
+}
+
+// fromAbove returns the tags that a mount point inherits, with those of its mount.
+func (r *Reader) fromAbove(point model.Path) model.Tags {
+	return r.addSiteTags(r.passedDown(level{point.Parent(), -1}), point).tags
 }
 
 // addSiteTags adds the tags that the mount at a point gives its site.

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"slices"
+	"strings"
 
 	"banyan/access"
 	"banyan/internal/invalid"
@@ -29,6 +30,8 @@ const (
 	settingEnabled  = "enabled"
 	settingRenewed  = "renewed"
 	settingStaged   = "staged"
+
+	settingResetOmitted = "reset_omitted"
 
 	functionStatus    = "status"
 	functionSync      = "sync"
@@ -58,7 +61,8 @@ var schema = model.Schema{
 		setting(settingEnabled, model.TypeBool, model.Bool(true), "False only shows what would change."),
 		setting(settingRenewed, model.TypeTime, model.Value{}, "Written by the node: when secrets was last set."),
 	}, runas.Settings, []model.Setting{
-		setting(settingStaged, model.TypeBool, model.Bool(false), "Whether a change goes to three sites first, and to the rest in rings once those have passed a trial."),
+		setting(settingStaged, model.TypeBool, model.Value{}, "Whether a change goes to three sites first, and to the rest in rings once those have passed a trial. If unset, it does when it affects more than three sites."),
+		setting(settingResetOmitted, model.TypeBool, model.Bool(false), "Whether all settings that the file omits return to their defaults, also in contexts that the assignment did not create."),
 	}),
 	Variables: []model.Variable{
 		{Name: "matched", Type: model.TypeInt64, Description: "How many sites it is assigned to."},
@@ -67,8 +71,8 @@ var schema = model.Schema{
 		{Name: "drifted", Type: model.TypeInt64, Description: "Sites that were changed after they got it."},
 		{Name: "failed", Type: model.TypeInt64, Description: "Sites that refused it, or that it does not fit."},
 		{Name: "problem", Type: model.TypeString, Description: "Why it cannot be applied anywhere; empty if it can."},
-		{Name: "rollout", Type: model.TypeString, Description: "Of a staged assignment: running, waiting, paused, stopped or complete."},
-		{Name: "rollout_detail", Type: model.TypeString, Description: "The ring that is running, or why the roll-out waits, has paused or has stopped."},
+		{Name: "rollout", Type: model.TypeString, Description: "Of a staged assignment: running, waiting, paused, stopped, incomplete or complete."},
+		{Name: "rollout_detail", Type: model.TypeString, Description: "The ring that is running, or why the roll-out waits, has paused, has stopped or is incomplete."},
 	},
 	Functions: []model.Function{
 		{
@@ -102,13 +106,15 @@ type assignment struct {
 	id               model.ContextID
 	path             model.Path
 	enforce, enabled bool
-	staged           bool
-	renewed          string // when its secrets were set; empty without any
+	resetOmitted     bool
+	staged           model.Value // no value leaves it to isStaged
+	renewed          string      // when its secrets were set; empty without any
 	author           *runas.Author
 	secrets          map[string]string
 	// files are applied in this order: devices can be created only once their profiles exist.
 	files   []source
 	paths   map[model.Path]bool // of all files
+	named   settings.Names      // what its settings file sets; the profiles are not included
 	version string              // changes with anything that is to be applied
 }
 
@@ -128,7 +134,8 @@ func noFiles(string) ([]byte, error) {
 // plaintext of its secrets setting.
 func newAssignment(t controller.View, d *access.Decider, path model.Path, get func(string) model.Value, secrets string) (*assignment, error) {
 	a := &assignment{path: path, enforce: get(settingEnforce).Bool(), enabled: get(settingEnabled).Bool()}
-	a.staged = get(settingStaged).Bool()
+	a.staged = get(settingStaged)
+	a.resetOmitted = get(settingResetOmitted).Bool()
 	a.renewed = renewedIn(get)
 	var err error
 	if a.Selection, err = NewSelection(get(settingSites).Text(), get(settingTags).Text()); err != nil {
@@ -149,6 +156,7 @@ func newAssignment(t controller.View, d *access.Decider, path model.Path, get fu
 			return nil, err
 		}
 		a.files = append(a.files, source{name: settingFile, text: []byte(text), paths: file.Paths()})
+		a.named = file.Names()
 	}
 	if len(a.files) == 0 {
 		return nil, invalid.Setting(settingFile, "set file, profiles or both", "there is nothing to assign")
@@ -163,6 +171,27 @@ func newAssignment(t controller.View, d *access.Decider, path model.Path, get fu
 	}
 	a.version = hex.EncodeToString(sum.Sum(nil)[:16]) + get(settingRenewed).String()
 	return a, nil
+}
+
+// hadSecrets reports whether a version, which may be empty, is one with secrets.
+func hadSecrets(version string) bool {
+	return version != "" && !strings.HasSuffix(version, model.Value{}.String())
+}
+
+func (a *assignment) hasSecrets() bool { return a.renewed != "" }
+
+// parseStored parses a stored assignment, without the values of its secrets.
+func (f *Fleet) parseStored(c *tree.Context) (*assignment, error) {
+	a, err := newAssignment(f.cfg.Tree, f.cfg.Router.Decider(), c.Path, c.SettingNamed, "")
+	if err == nil {
+		a.id = c.ID
+	}
+	return a, err
+}
+
+// isManaged reports whether a site accepts assignments.
+func (f *Fleet) isManaged(a *assignment, s *site) bool {
+	return f.variable(a.author.Principal, &s.system, variableManaged).Value.Bool()
 }
 
 func renewedIn(get func(string) model.Value) string {
@@ -250,7 +279,18 @@ func (c assignments) Check(ctx context.Context, p *controller.Proposal) error {
 	if err != nil {
 		return err
 	}
-	return c.fleet.checkFile(p.Tree, a)
+	if err := c.fleet.checkFile(p.Tree, a); err != nil {
+		return err
+	}
+
+	if p.At != nil {
+		a.id = p.At.ID
+	}
+	sameFile := p.At != nil && p.At.SettingNamed(settingFile).Equal(p.After(settingFile))
+	if sameFile || p.StandsIn {
+		return nil
+	}
+	return c.fleet.checkAtSites(ctx, p.Tree, a)
 }
 
 // assignmentsIn returns this node's own assignments, sorted by name.

@@ -9,6 +9,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/federation/fleet/trial"
+	"banyan/settings"
 )
 
 // attempt is one background call that applies a plan at a site. Its results are valid once done is
@@ -17,6 +18,7 @@ type attempt struct {
 	done    chan struct{}
 	request [16]byte // the ID of its last batch, if that is on trial
 	created creations
+	named   settings.Names // what it may have set; see plan.named
 	report  trial.Report
 	err     error
 }
@@ -51,8 +53,9 @@ func (r *reconciler) start(ctx context.Context, a *assignment, p *progress, requ
 	})
 }
 
-// apply sends the batches to a site in order, and records what they create.
-func (r *reconciler) apply(ctx context.Context, a *assignment, s *site, batches [][]router.Edit, running *attempt) error {
+// apply sends the first batches of a plan to a site in order, and records what they create and set.
+func (r *reconciler) apply(ctx context.Context, a *assignment, s *site, p *plan, count int, running *attempt) error {
+	batches := p.batches[:count]
 	batch := a.batch()
 	for i, edits := range batches {
 		q := router.Request{ID: batch.Next(), Op: controller.OpApply, Edits: slices.Clone(edits)}
@@ -63,6 +66,9 @@ func (r *reconciler) apply(ctx context.Context, a *assignment, s *site, batches 
 			q.Document = []byte(batchid.Enforced)
 		}
 		done, err := r.cfg.Router.Execute(ctx, a.author.Principal, q)
+		if i == p.fileBatch && (err == nil || controller.Unknown(err)) {
+			running.named = p.named
+		}
 		if err != nil {
 			return r.explainRefusal(err)
 		}

@@ -6,7 +6,7 @@ import "banyan/tree"
 // therefore recreate it. It parses the assignments itself, since the reconciler may be a pass behind.
 func (f *Fleet) Containing(c *tree.Context) (tree.Context, bool) {
 	for _, stored := range assignmentsIn(f.cfg.Tree) {
-		a, err := newAssignment(f.cfg.Tree, f.cfg.Router.Decider(), stored.Path, stored.SettingNamed, "")
+		a, err := f.parseStored(&stored)
 		if err != nil || !a.enabled {
 			continue
 		}
@@ -22,7 +22,7 @@ func (f *Fleet) Containing(c *tree.Context) (tree.Context, bool) {
 // containsAt reports whether an assignment contains c at a site. It compares IDs rather than paths,
 // because a site may be mounted twice.
 func (f *Fleet) containsAt(a *assignment, s *site, c *tree.Context) bool {
-	if !f.variable(a.author.Principal, &s.system, variableManaged).Value.Bool() {
+	if !f.isManaged(a, s) {
 		return false
 	}
 	for path := range a.paths {

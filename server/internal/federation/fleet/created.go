@@ -56,6 +56,7 @@ func (r *reconciler) remember(target string, path model.Path, id model.ContextID
 func (r *reconciler) noteCreations(t target, created creations) {
 	for path, id := range created {
 		r.remember(t.key(), path, id)
+		r.ownershipChanges[t.node]++
 		r.unsaved = append(r.unsaved, store.PutRecord{Space: createdSpace, Key: t.key() + " " + path.String(), Value: []byte(id.String())})
 	}
 }
@@ -101,6 +102,9 @@ func (r *reconciler) findLeftovers(current map[model.ContextID]loaded, reports m
 			stopped = append(stopped, a.assignment)
 		}
 		for _, o := range reports[id] {
+			if o.barred {
+				continue
+			}
 			assigned[o.site.Node] = append(assigned[o.site.Node], a.assignment)
 			if o.lastGood != nil {
 				assigned[o.site.Node] = append(assigned[o.site.Node], o.lastGood)
@@ -138,6 +142,11 @@ func (r *reconciler) forgetAssignments(alive map[string]bool) {
 			for path := range created {
 				r.forget(target, path)
 			}
+		}
+	}
+	for target := range r.named {
+		if id, _, _ := strings.Cut(target, " "); !alive[id] {
+			r.forgetNamed(target)
 		}
 	}
 }

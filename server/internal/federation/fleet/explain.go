@@ -50,8 +50,7 @@ func (f *Fleet) secretOf(kindName, setting string) string {
 	return ""
 }
 
-// explainPlan rewords the problems of a file at one site. The file has passed checkFile, so a
-// context without a kind is one that every node starts with.
+// explainPlan rewords the problems of a file at one site.
 func (f *Fleet) explainPlan(err error) error {
 	var problems yamlfile.Problems
 	if !errors.As(err, &problems) {
@@ -61,7 +60,7 @@ func (f *Fleet) explainPlan(err error) error {
 		p := &problems[i]
 		if path, found := strings.CutSuffix(p.Text, " is to be created, and has no kind"); found {
 			p.Text = path + " is not visible from here"
-			p.Remedy = exportRemedy + "; if it was removed at the site, add `kind:`"
+			p.Remedy = exportRemedy + "; if the site lacks it, add `kind:` to create it"
 		} else if secret := f.secretIn(p.Text); secret != "" {
 			p.Text = "the site's export probably lacks secrets"
 			p.Remedy = secret + secretsRemedy

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"banyan/access"
+	"banyan/devices"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/proto/apiv1"
@@ -23,8 +24,9 @@ import (
 // Config is what the module needs of a node.
 type Config struct {
 	controller.Env
-	Router *router.Router
-	Sealer *pki.Sealer
+	Router  *router.Router
+	Sealer  *pki.Sealer
+	Drivers []devices.Driver
 	// CheckApproved fails for a path of a probe that no person has approved.
 	CheckApproved func(model.Path) error
 	// Status fills in the worst status at and below each entry.
@@ -46,6 +48,7 @@ type Fleet struct {
 	reports  map[model.ContextID][]*outcome // the latest of each assignment; they are immutable
 	forced   map[target]bool                // by the function sync
 	dropped  map[model.ContextID]bool       // assignments whose replaced secrets are to be deleted
+	exempt   map[model.ContextID][]string   // see exemptSites; they are immutable
 	passDone controller.Bell                // rings after each pass of the reconciler
 }
 
@@ -70,7 +73,7 @@ func New(cfg Config) *Fleet {
 func (f *Fleet) Module() controller.Module {
 	kind := controller.Kind{Controller: assignments{fleet: f}, Implied: implied, Folder: folder, Shows: map[string]bool{functionStatus: true, functionLeftovers: true, functionTry: true}}
 	return controller.Module{
-		Name: "fleet", Kinds: []controller.Declaration{{Schema: schema, Kind: kind}},
+		Name: "fleet", Kinds: []controller.Declaration{{Schema: schema, Kind: kind}}, Checks: f.checkOwnTags,
 		Observe: func(changed []tree.Context, _ []tree.Tombstone) {
 			for i := range changed {
 				switch changed[i].Schema.Kind {

@@ -93,6 +93,8 @@ type site struct {
 	root   model.Path   // without a visible /system, the path that contains all its contexts
 	system tree.Context // zero unless it is visible
 	hops   int
+	// byOwnTags means that a selection has it only because of the tags that it gives itself.
+	byOwnTags bool
 
 	unlinked model.Path // the path of its mount, if the mount's link was removed
 }

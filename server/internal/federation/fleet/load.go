@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"banyan/access"
+	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/federation/storedprofiles"
 	"banyan/tree"
@@ -42,4 +43,33 @@ func (r *reconciler) load(ctx context.Context, c *tree.Context) loaded {
 		now.err = errors.New("its author no longer has access; assign it again to take it over")
 	}
 	return now
+}
+
+// selectedSites are the sites that an assignment selects; see assignment.partition.
+type selectedSites struct{ admitted, barred []*site }
+
+// match loads all assignments, and finds the sites of those that are valid.
+func (r *reconciler) match(ctx context.Context, all []tree.Context, records map[string]string) (map[model.ContextID]loaded, map[model.ContextID]selectedSites, *claims) {
+	current := map[model.ContextID]loaded{}
+	matches := map[model.ContextID]selectedSites{}
+	exempt := map[model.ContextID][]string{}
+	claims := newClaims()
+	for i := range all {
+		a := r.load(ctx, &all[i])
+		current[all[i].ID] = a
+		if a.err != nil {
+			continue
+		}
+
+		selected := r.selected(a.author.Principal, a.Selection)
+		exempt[a.id] = r.exemptSites(a.assignment, selected, records)
+		admitted, barred := a.partition(selected, exempt[a.id])
+		matches[a.id] = selectedSites{admitted, barred}
+		claims.add(a.assignment, admitted)
+	}
+
+	r.mu.Lock()
+	r.exempt = exempt
+	r.mu.Unlock()
+	return current, matches, claims
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"banyan/access"
-	"banyan/internal/invalid"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/server/internal/core/controller"
@@ -22,6 +21,11 @@ const maxDifferences = 32 << 10
 type plan struct {
 	batches [][]router.Edit // one for each file that differs
 	changes []change
+
+	ownership ownership      // what it was planned with
+	fileBatch int            // the index of the settings file's batch, or -1
+	named     settings.Names // what that batch sets in contexts that the assignment did not create
+	unchecked model.Path     // a device that it takes an expectation from, or the root
 
 	hasTakeovers  bool // the last batch holds takeovers; see planTakeovers
 	onlyTakeovers bool // no setting differs, so applying it undoes no change made at the site
@@ -78,50 +82,21 @@ func newState(kinds map[string]*settings.Kind) *settings.State {
 	return &settings.State{Kinds: kinds, Contexts: map[model.Path]*settings.Context{}}
 }
 
-func (a *assignment) plan(file *source, state *settings.State, renewSecrets bool) ([]*settings.Edit, error) {
+func (a *assignment) plan(file *source, state *settings.State, options settings.Options) ([]*settings.Edit, error) {
 	read, err := settings.Read(file.name, file.text, noFiles) // a file is planned only once
 	if err != nil {
 		return nil, err
 	}
-	planned, err := read.Plan(state, settings.Options{RenewSecrets: renewSecrets, Secret: func(name string) (string, bool) {
+	options.WriteOnlySecrets = true
+	options.Secret = func(name string) (string, bool) {
 		value, known := a.secrets[name]
 		return value, known
-	}})
+	}
+	planned, err := read.Plan(state, options)
 	if err != nil || planned.Empty() {
 		return nil, err
 	}
 	return planned.Batches[0].Edits, nil
-}
-
-// checkFile validates the file by planning it against a node that has only the built-in contexts.
-func (f *Fleet) checkFile(t controller.View, a *assignment) error {
-	file := &a.files[len(a.files)-1]
-	state := newState(f.kinds(func(*model.Setting) bool { return true }))
-	for _, path := range file.paths {
-		c, exists := t.Lookup(path)
-		if !exists || !controller.Own(&c) {
-			continue
-		}
-		k := f.cfg.Kinds[c.Schema.Kind]
-		topLevel := path.Parent().IsRoot() && state.Kinds[c.Schema.Kind] != nil
-		if topLevel || k.Implied != nil && k.Implied(&c, "") {
-			state.Contexts[path] = &settings.Context{Path: path, Kind: state.Kinds[c.Schema.Kind]}
-		}
-	}
-	edits, err := a.plan(file, state, true)
-	for _, e := range edits {
-		kind := e.Kind
-		if present := state.Contexts[e.Path]; present != nil {
-			kind = present.Kind.Name
-		}
-		declared := f.cfg.Kinds[kind].Schema
-		for _, s := range e.Settings {
-			if declared.Settings[declared.SettingIndex(s.Name)].Local {
-				return invalid.Setting(settingFile, "take it out of the file", "%s:%s is a local setting, which only the site itself can change", e.Path, s.Name)
-			}
-		}
-	}
-	return err
 }
 
 func notLocal(d *model.Setting) bool { return !d.Local }
@@ -160,7 +135,7 @@ func (f *Fleet) mirrored(a *assignment, s *site) (map[model.Path]tree.Context, e
 }
 
 // planSite compares an assignment with the mirror of a site.
-func (f *Fleet) planSite(a *assignment, s *site, contexts map[model.Path]tree.Context, renewSecrets bool) (*plan, error) {
+func (f *Fleet) planSite(a *assignment, s *site, contexts map[model.Path]tree.Context, owns ownership, renewSecrets bool) (*plan, error) {
 	state := newState(f.siteKinds())
 	for path, c := range contexts {
 		state.Contexts[path] = f.describe(a, s, path, &c)
@@ -170,9 +145,9 @@ func (f *Fleet) planSite(a *assignment, s *site, contexts map[model.Path]tree.Co
 		return here, err == nil
 	}
 	relocated := func(v model.Value) model.Value { return router.Relocate(v, outward) }
-	p := &plan{}
+	p := &plan{ownership: owns, fileBatch: -1, named: a.namedInOthers(&owns, contexts)}
 	for i := range a.files {
-		edits, err := a.plan(&a.files[i], state, renewSecrets)
+		edits, err := a.plan(&a.files[i], state, settings.Options{RenewSecrets: renewSecrets, Leave: owns.leaves(a, contexts)})
 		if err != nil {
 			return &plan{}, f.explainPlan(err)
 		}
@@ -191,8 +166,14 @@ func (f *Fleet) planSite(a *assignment, s *site, contexts map[model.Path]tree.Co
 			for _, argument := range e.Settings {
 				shown.settings = append(shown.settings, argument.Name)
 			}
+			if e.Op == settings.Change && f.dropsExpectation(shown.entity.Kind, e) {
+				p.unchecked = e.Path
+			}
 			batch = append(batch, edit)
 			p.changes = append(p.changes, shown)
+		}
+		if batch != nil && !a.files[i].shared {
+			p.fileBatch = len(p.batches)
 		}
 		if batch != nil {
 			p.batches = append(p.batches, batch)
@@ -200,6 +181,24 @@ func (f *Fleet) planSite(a *assignment, s *site, contexts map[model.Path]tree.Co
 	}
 	f.planTakeovers(a, contexts, p)
 	return p, nil
+}
+
+// expecting is a driver whose devices compare what they read with what is expected.
+type expecting interface {
+	// Expectations returns the names of the settings that hold it. An empty one checks nothing.
+	Expectations() []string
+}
+
+// dropsExpectation reports whether an edit makes a device check less than before.
+func (f *Fleet) dropsExpectation(kind string, e *settings.Edit) bool {
+	for _, d := range f.cfg.Drivers {
+		if checker, is := d.(expecting); is && d.Kind() == kind {
+			return slices.ContainsFunc(e.Settings, func(s model.Argument) bool {
+				return s.Value.IsNone() && slices.Contains(checker.Expectations(), s.Name)
+			})
+		}
+	}
+	return false
 }
 
 // describe converts a mirrored context for comparison with a settings file. If the file gives no

@@ -22,7 +22,7 @@ func TestPlansShareTheKinds(t *testing.T) {
 		a := &assignment{files: []source{{name: settingFile, text: []byte("contexts: {/pump: {kind: kind-0}}")}}}
 
 		return testing.AllocsPerRun(10, func() {
-			if p, err := f.planSite(a, &site{root: model.MustPath("/sites/oslo")}, nil, true); err != nil || len(p.batches) != 1 {
+			if p, err := f.planSite(a, &site{root: model.MustPath("/sites/oslo")}, nil, ownership{}, true); err != nil || len(p.batches) != 1 {
 				t.Fatalf("got %+v, %v", p, err)
 			}
 		})

@@ -2,8 +2,8 @@ package fleet
 
 import (
 	"context"
-	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -11,6 +11,7 @@ import (
 	"banyan/internal/backoff"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/settings"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -47,17 +48,20 @@ type outcome struct {
 	change        uint64 // of the assignment's context
 	leftovers     []leftover
 	ring          int         // of a staged assignment; 0 before the site's turn
+	barred        bool        // only its own tags select the site, so it does not get the assignment
 	lastGood      *assignment // the last good version, which the site keeps until its turn
 }
 
 // progress is the reconciler's state for one target.
 type progress struct {
 	// The plan stays valid while its inputs are the same.
-	assignment *assignment
-	contexts   map[model.Path]tree.Context
-	fresh      bool // the site has not received the version yet
-	plan       *plan
-	planErr    error // why the assignment cannot be planned for the site
+	assignment       *assignment
+	contexts         map[model.Path]tree.Context
+	fresh            bool // the site has not received the version yet
+	others           []*assignment
+	ownershipChanges int
+	plan             *plan
+	planErr          error // why the assignment cannot be planned for the site
 
 	running   *attempt
 	version   string // of the latest attempt
@@ -75,6 +79,14 @@ type progress struct {
 // retryNow ends the backoff.
 func (p *progress) retryNow() { p.tries, p.notBefore, p.lastErr = 0, time.Time{}, nil }
 
+// ofNext returns p.next, and creates it if necessary.
+func (p *progress) ofNext() *progress {
+	if p.next == nil {
+		p.next = &progress{plan: &plan{}}
+	}
+	return p.next
+}
+
 // reconciler compares assignments with their sites and applies the differences. Only one goroutine
 // uses it.
 type reconciler struct {
@@ -83,14 +95,17 @@ type reconciler struct {
 	applying  int
 	loaded    map[model.ContextID]loaded
 	progress  map[target]*progress
-	applied   map[string]string    // the records in recordSpace
-	created   map[string]creations // by the key of the target
-	unsaved   []store.Change       // changes to created that are not stored yet
+	applied   map[string]string         // the records in recordSpace
+	created   map[string]creations      // by the key of the target
+	named     map[string]settings.Names // the records in namedSpace
+	unsaved   []store.Change            // changes to created and named that are not stored yet
 	published map[model.ContextID]string
 	stagings  map[string]*staging // by the ID of the assignment
 	// unstaged holds the last enabled state of each assignment that is not staged. If the next change
 	// is staged, that state becomes the last good version.
 	unstaged map[model.ContextID]*assignment
+	// ownershipChanges counts the changes to created and named at each site, which outdate its plans.
+	ownershipChanges map[model.NodeID]int
 }
 
 func (t target) key() string { return t.assignment.String() + " " + t.node.String() }
@@ -107,6 +122,9 @@ func (r *reconciler) run(ctx context.Context) error {
 	})
 	if err == nil {
 		err = r.loadCreations(ctx)
+	}
+	if err == nil {
+		err = r.loadNamed(ctx)
 	}
 	if err == nil {
 		err = r.loadStagings(ctx)
@@ -131,36 +149,25 @@ func (r *reconciler) run(ctx context.Context) error {
 	return err
 }
 
-// claim is a context at a site, which only one assignment may set.
-type claim struct {
-	node model.NodeID
-	path model.Path
-}
-
 // pass reconciles every assignment at each of its sites once.
 func (r *reconciler) pass(ctx context.Context, all []tree.Context) {
 	r.mu.Lock()
 	forced := r.forced
 	r.forced = map[target]bool{}
 	r.mu.Unlock()
-	current := map[model.ContextID]loaded{}
-	reports := map[model.ContextID][]*outcome{}
-	claims := map[claim]model.Path{}
-	seen := map[target]bool{}
 	records := map[string]string{}
 	r.collect(records)
 	r.expireStagings(ctx, all)
+	current, matches, claims := r.match(ctx, all, records)
+
+	reports := map[model.ContextID][]*outcome{}
 	for i := range all {
 		c := &all[i]
-		a := r.load(ctx, c)
-		current[c.ID] = a
-		if a.err != nil {
+		if current[c.ID].err != nil {
 			continue
 		}
-		sites := r.sitesOf(a.assignment)
-		for _, s := range sites {
+		for _, s := range matches[c.ID].admitted {
 			t := target{c.ID, s.Node}
-			seen[t] = true
 			if r.progress[t] == nil {
 				r.progress[t] = &progress{}
 			}
@@ -169,14 +176,18 @@ func (r *reconciler) pass(ctx context.Context, all []tree.Context) {
 				r.progress[t].retryNow()
 			}
 		}
-		reports[c.ID] = r.stepAll(ctx, a.assignment, sites, claims, records)
+		reports[c.ID] = r.stepAll(ctx, current[c.ID].assignment, matches[c.ID].admitted, claims, records)
+		for _, s := range matches[c.ID].barred {
+			reports[c.ID] = append(reports[c.ID], barredOutcome(s))
+		}
 		for _, o := range reports[c.ID] {
 			o.change = c.Change
 		}
 	}
+
 	// Drop the state of assignments and targets that no longer exist.
 	maps.DeleteFunc(r.unstaged, func(id model.ContextID, _ *assignment) bool { return current[id].changes == nil })
-	maps.DeleteFunc(r.progress, func(t target, p *progress) bool { return !seen[t] && p.running == nil })
+	maps.DeleteFunc(r.progress, func(t target, p *progress) bool { return !claims.matched[t] && p.running == nil })
 	alive := map[string]bool{}
 	for id := range current {
 		alive[id.String()] = true
@@ -203,6 +214,7 @@ func (r *reconciler) collect(records map[string]string) {
 			continue
 		}
 		r.noteCreations(t, p.running.created)
+		r.noteNamed(t, r.named[t.key()].With(p.running.named))
 		p.lastErr = p.running.err
 		if p.running.request != [16]byte{} {
 			p.finished = p.running
@@ -215,8 +227,8 @@ func (r *reconciler) collect(records map[string]string) {
 	}
 }
 
-func (r *reconciler) stepAll(ctx context.Context, a *assignment, sites []*site, claims map[claim]model.Path, records map[string]string) (all []*outcome) {
-	if a.staged {
+func (r *reconciler) stepAll(ctx context.Context, a *assignment, sites []*site, claims *claims, records map[string]string) (all []*outcome) {
+	if r.isStaged(ctx, a, sites, claims, records) {
 		return r.stage(ctx, a, sites, claims, records)
 	}
 	if a.enabled {
@@ -229,7 +241,7 @@ func (r *reconciler) stepAll(ctx context.Context, a *assignment, sites []*site, 
 }
 
 // step compares one site, and starts to apply the assignment if that is due and it is not held.
-func (r *reconciler) step(ctx context.Context, a *assignment, s *site, held bool, claims map[claim]model.Path, records map[string]string) *outcome {
+func (r *reconciler) step(ctx context.Context, a *assignment, s *site, held bool, claims *claims, records map[string]string) *outcome {
 	t := target{a.id, s.Node}
 	p, o := r.progress[t], &outcome{site: s, plan: &plan{}}
 	finish := func(state, detail string) *outcome {
@@ -250,9 +262,12 @@ func (r *reconciler) step(ctx context.Context, a *assignment, s *site, held bool
 	if p.running == nil && (offline || p.version != a.version) {
 		p.retryNow()
 	}
+	refused := p.lastErr != nil && !isTransient(p.lastErr)
 	paused := held || !a.enabled
 	mayCorrectDrift := a.enforce && !paused && !offline
 	switch {
+	case p.running != nil && refused:
+		return finish(stateFailed, p.lastErr.Error())
 	case p.running != nil:
 		return finish(statePending, "it is being applied")
 	case len(p.plan.batches) == 0 && offline:
@@ -269,10 +284,12 @@ func (r *reconciler) step(ctx context.Context, a *assignment, s *site, held bool
 	case offline:
 		return finish(statePending, "the site is offline")
 	case !r.cfg.Now().Before(p.notBefore) && r.applying < maxApplying:
-		batches := p.plan.batches
-		r.start(ctx, a, p, [16]byte{}, func(ctx context.Context, running *attempt) error { return r.apply(ctx, a, s, batches, running) })
+		planned := p.plan
+		r.start(ctx, a, p, [16]byte{}, func(ctx context.Context, running *attempt) error {
+			return r.apply(ctx, a, s, planned, len(planned.batches), running)
+		})
 	}
-	if p.lastErr != nil && !isTransient(p.lastErr) {
+	if refused {
 		return finish(stateFailed, p.lastErr.Error())
 	} else if p.lastErr != nil {
 		return finish(statePending, "it will be tried again: "+p.lastErr.Error())
@@ -280,28 +297,31 @@ func (r *reconciler) step(ctx context.Context, a *assignment, s *site, held bool
 	return finish(statePending, "it is being applied")
 }
 
-// replan brings p.plan up to date. Of two assignments that set the same context, the first by name
-// wins, or they would undo each other forever.
-func (r *reconciler) replan(a *assignment, s *site, p *progress, fresh bool, claims map[claim]model.Path) error {
-	if own := &a.files[len(a.files)-1]; !own.shared && a.enabled {
-		for _, path := range own.paths {
-			if other, taken := claims[claim{s.Node, path}]; taken && other != a.path {
-				return fmt.Errorf("%s is also set by %s", path, other)
-			}
-		}
-		for _, path := range own.paths {
-			claims[claim{s.Node, path}] = a.path
-		}
+// replan brings p.plan up to date.
+func (r *reconciler) replan(a *assignment, s *site, p *progress, fresh bool, claims *claims) error {
+	if err := claims.grant(a, s.Node); err != nil {
+		return err
 	}
 	contexts, err := r.mirrored(a, s)
 	if err != nil {
 		return err
 	}
-	if p.assignment != a || p.fresh != fresh || !maps.EqualFunc(p.contexts, contexts, func(a, b tree.Context) bool { return a.Change == b.Change }) {
-		p.assignment = a
-		p.fresh = fresh
-		p.contexts = contexts
-		p.plan, p.planErr = r.planSite(a, s, contexts, fresh)
+	others := claims.others(a, s.Node)
+	sameContexts := maps.EqualFunc(p.contexts, contexts, func(a, b tree.Context) bool { return a.Change == b.Change })
+	sameOwnership := p.ownershipChanges == r.ownershipChanges[s.Node] && slices.Equal(p.others, others)
+	if p.assignment == a && p.fresh == fresh && sameContexts && sameOwnership {
+		return p.planErr
 	}
+
+	t := target{a.id, s.Node}
+	if !fresh && a.enabled { // what earlier versions had set, and this one does not, has been reset
+		r.noteNamed(t, a.namedInOthers(&ownership{created: r.created[t.key()]}, contexts))
+	}
+	p.assignment = a
+	p.fresh = fresh
+	p.contexts = contexts
+	p.others = others
+	p.ownershipChanges = r.ownershipChanges[s.Node]
+	p.plan, p.planErr = r.planSite(a, s, contexts, r.ownershipOf(t, others), fresh)
 	return p.planErr
 }

@@ -134,6 +134,9 @@ func (f *Fleet) newReplay(at *tree.Context, given controller.Arguments, by acces
 	if r.assignment.Selection, err = NewSelection(get(settingSites), get(settingTags)); err != nil {
 		return nil, err
 	}
+	r.assignment.id = at.ID
+	r.assignment.renewed = renewedIn(at.SettingNamed)
+	r.assignment.resetOmitted = at.SettingNamed(settingResetOmitted).Bool()
 	text := []byte(get(settingFile))
 	if len(text) == 0 {
 		return nil, invalid.Setting(settingFile, "give a settings file; device profiles are not replayed", "there is nothing to try")

@@ -106,7 +106,11 @@ func (r *replay) changesAt(s *site) (*model.Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	planned, err := file.Plan(state, settings.Options{Secret: func(string) (string, bool) { return "unused", true }}) // neither kind has secrets
+	owns := r.ownershipAt(target{r.assignment.id, s.Node})
+	planned, err := file.Plan(state, settings.Options{
+		Leave:  owns.leaves(r.assignment, contexts),
+		Secret: func(string) (string, bool) { return "unused", true }, // neither kind has secrets
+	})
 	if err != nil {
 		return nil, r.explainPlan(err)
 	}

@@ -45,18 +45,22 @@ func (r *reconciler) publish(all []tree.Context, reports map[model.ContextID][]*
 			continue
 		}
 		counts, problem := map[string]int64{}, ""
+		matched := int64(0)
 		for _, o := range reports[c.ID] {
-			counts[o.state]++
+			if !o.barred {
+				counts[o.state]++
+				matched++
+			}
 		}
 		if err := r.loaded[c.ID].err; err != nil {
 			problem = controller.Clip(err.Error(), maxDetail)
 		}
 		var phase, reason string
 		if st := r.stagings[c.ID.String()]; st != nil {
-			phase, reason = st.Rollout.Phase()
+			phase, reason = st.Rollout.Shown(c.SettingNamed(settingEnabled).Bool(), int(counts[stateFailed]))
 		}
 		values := []model.Value{
-			model.Int64(int64(len(reports[c.ID]))), model.Int64(counts[stateInSync]), model.Int64(counts[statePending] + counts[stateTakenBack]),
+			model.Int64(matched), model.Int64(counts[stateInSync]), model.Int64(counts[statePending] + counts[stateTakenBack]),
 			model.Int64(counts[stateDrifted]), model.Int64(counts[stateFailed]), model.String(problem), model.String(phase), model.String(reason),
 		}
 		if published[c.ID] = fmt.Sprint(c.Slots, values); published[c.ID] == r.published[c.ID] {

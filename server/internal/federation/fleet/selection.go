@@ -18,6 +18,7 @@ import (
 type Selection struct {
 	sites []model.Pattern
 	tags  tags.Selector
+	text  string // as it was given
 }
 
 // AllSites selects every site, including tenants' probes.
@@ -26,6 +27,7 @@ var AllSites = Selection{sites: []model.Pattern{model.Everything, model.MustPatt
 // NewSelection takes patterns that are separated by commas, and a selector of tags.
 func NewSelection(sites, siteTags string) (s Selection, err error) {
 	const sitesHint = "write patterns like /sites/* or /regions/*/sites/*"
+	s.text = sites + "\n" + siteTags
 	for _, text := range controller.SplitList(sites) {
 		pattern, err := model.ParsePattern(text)
 		if err != nil {
@@ -84,9 +86,6 @@ func selectsSite(pattern model.Pattern, root model.Path) bool {
 	return pattern.Matches(root) && (!tenantsProbe.MatchString(root.String()) || strings.Contains(pattern.String(), "/tenants/"))
 }
 
-// sitesOf lists the sites that an assignment matches.
-func (f *Fleet) sitesOf(a *assignment) []*site { return f.selected(a.author.Principal, a.Selection) }
-
 func (f *Fleet) selected(who access.Principal, chosen Selection) []*site {
 	d := f.cfg.Router.Decider()
 	found := map[model.NodeID]*site{}
@@ -105,6 +104,7 @@ func (f *Fleet) selected(who access.Principal, chosen Selection) []*site {
 	for _, s := range all {
 		if other := found[s.Node]; (other == nil || s.hops < other.hops) && chosen.tags.Matches(reader.ForAssignments(s.root)) {
 			found[s.Node] = s
+			s.byOwnTags = !chosen.tags.Matches(reader.GivenTo(s.root))
 		}
 	}
 	return slices.DeleteFunc(all, func(s *site) bool { return found[s.Node] != s })

@@ -10,7 +10,6 @@ import (
 	"banyan/server/internal/federation/fleet/rollout"
 	"banyan/server/internal/federation/fleet/sitetrial"
 	"banyan/server/internal/federation/fleet/trial"
-	"banyan/tree"
 )
 
 // stagedSite is the state of a staged assignment at one site, during one pass.
@@ -24,7 +23,7 @@ type stagedSite struct {
 }
 
 // stage does the work of step for all sites of a staged assignment.
-func (r *reconciler) stage(ctx context.Context, a *assignment, sites []*site, claims map[claim]model.Path, records map[string]string) []*outcome {
+func (r *reconciler) stage(ctx context.Context, a *assignment, sites []*site, claims *claims, records map[string]string) []*outcome {
 	st := r.stagingOf(ctx, a)
 	turns := make([]*stagedSite, len(sites))
 	var tainted, others []rollout.Site // those with an unproven version go first, since this one may be its fix
@@ -59,7 +58,7 @@ func (r *reconciler) stage(ctx context.Context, a *assignment, sites []*site, cl
 }
 
 // survey processes a site's latest report, and compares the site with the current version.
-func (r *reconciler) survey(a *assignment, st *staging, s *site, claims map[claim]model.Path, records map[string]string) *stagedSite {
+func (r *reconciler) survey(a *assignment, st *staging, s *site, claims *claims, records map[string]string) *stagedSite {
 	at := target{a.id, s.Node}
 	t := &stagedSite{site: s, progress: r.progress[at]}
 	managed := r.variable(a.author.Principal, &s.system, variableManaged)
@@ -68,34 +67,31 @@ func (r *reconciler) survey(a *assignment, st *staging, s *site, claims map[clai
 		ID: s.Node.String(), Tainted: st.Tainted[s.Node.String()], Approved: r.cfg.CheckApproved(s.system.Path) == nil,
 		Online: r.offlineSince(s.system.Path) == 0 && managed.Quality.Level == model.Good,
 	}
-	if folder, exists := r.devicesOf(a, s); exists {
-		t.CanTry = folder.Schema.FunctionIndex(sitetrial.FunctionBegin) >= 0
-	}
+	t.CanTry = r.canTry(a, s)
 	r.takeReport(a, st, t, records)
 
 	m := st.Rollout.Members[t.ID]
 	hasIt := r.versionAt(at, records) == a.version && r.hasVersion(a, s, records)
 	t.fresh = !hasIt || m != nil && m.Due()
-	if t.progress.next == nil {
-		t.progress.next = &progress{plan: &plan{}}
-	}
+	next := t.progress.ofNext()
 	if t.managed {
-		t.planErr = r.replan(a, s, t.progress.next, t.fresh, claims)
-		t.Affected = t.fresh && len(t.progress.next.plan.batches) > 0
+		t.planErr = r.replan(a, s, next, t.fresh, claims)
+		t.Affected = t.fresh && len(next.plan.batches) > 0
 	}
 	return t
 }
 
-// devicesOf returns a site's /devices, which has the functions for trials.
-func (f *Fleet) devicesOf(a *assignment, s *site) (tree.Context, bool) {
+// canTry reports whether a site shows its /devices, with the functions for trials.
+func (f *Fleet) canTry(a *assignment, s *site) bool {
 	path, _ := s.root.Join(controller.DevicesPath) // too long a path gives the root, which is no context
 	c, exists := f.cfg.Tree.Lookup(path)
-	return c, exists && c.ID.Node == s.Node && controller.Sees(f.cfg.Router.Decider(), a.author.Principal, &c)
+	visible := exists && c.ID.Node == s.Node && controller.Sees(f.cfg.Router.Decider(), a.author.Principal, &c)
+	return visible && c.Schema.FunctionIndex(sitetrial.FunctionBegin) >= 0
 }
 
 // stepWaiting keeps the last good version at a site whose turn has not come.
 func (r *reconciler) stepWaiting(
-	ctx context.Context, a *assignment, st *staging, t *stagedSite, held bool, claims map[claim]model.Path, records map[string]string,
+	ctx context.Context, a *assignment, st *staging, t *stagedSite, held bool, claims *claims, records map[string]string,
 ) *outcome {
 	if !t.managed || t.planErr == nil && !t.Affected {
 		return r.step(ctx, a, t.site, held || t.fresh, claims, records)
@@ -111,7 +107,9 @@ func (r *reconciler) stepWaiting(
 		o.detail = "the site is offline"
 	}
 
-	if good := r.lastGood(a, st); good != nil && good.version != a.version && !t.Tainted {
+	good := r.lastGood(a, st)
+	barred := t.site.byOwnTags && !a.hasSecrets() && hadSecrets(st.Good)
+	if good != nil && good.version != a.version && !t.Tainted && !barred {
 		o.lastGood = good
 		kept := r.step(ctx, good, t.site, false, claims, records)
 		if kept.state == stateFailed || kept.state == stateDrifted {
@@ -124,7 +122,7 @@ func (r *reconciler) stepWaiting(
 
 // stepMember gives the version to a site whose turn has come, and follows its trial.
 func (r *reconciler) stepMember(
-	ctx context.Context, a *assignment, st *staging, t *stagedSite, held bool, claims map[claim]model.Path, records map[string]string,
+	ctx context.Context, a *assignment, st *staging, t *stagedSite, held bool, claims *claims, records map[string]string,
 ) *outcome {
 	m, p := st.Rollout.Members[t.ID], t.progress
 	usable := t.managed && t.planErr == nil

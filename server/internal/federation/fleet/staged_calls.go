@@ -46,8 +46,12 @@ func (r *reconciler) startTrial(ctx context.Context, a *assignment, st *staging,
 		return
 	}
 
-	batches := p.next.plan.batches
-	if p.next.plan.hasTakeovers && len(batches) > 1 { // takeovers are applied after the trial
+	planned, m := p.next.plan, st.Rollout.Members[t.ID]
+	if !planned.unchecked.IsRoot() {
+		m.Unchecked = planned.unchecked.String()
+	}
+	batches := planned.batches
+	if planned.hasTakeovers && len(batches) > 1 { // takeovers are applied after the trial
 		batches = batches[:len(batches)-1]
 	}
 	contexts := &model.Table{Columns: columns(model.TypeRef, "context")}
@@ -65,7 +69,7 @@ func (r *reconciler) startTrial(ctx context.Context, a *assignment, st *staging,
 		arguments = append(arguments, model.Argument{Name: "resumed", Value: model.Instant(model.TimeOf(resumed))})
 	}
 
-	request := requestOf(a, st.Rollout.Members[t.ID], t.site)
+	request := requestOf(a, m, t.site)
 	r.start(ctx, a, p, request, func(ctx context.Context, running *attempt) (err error) {
 		running.report, err = r.callTrial(ctx, a, t.site, sitetrial.FunctionBegin, request, arguments...)
 		switch {
@@ -78,7 +82,7 @@ func (r *reconciler) startTrial(ctx context.Context, a *assignment, st *staging,
 			return nil
 		}
 		running.report = trial.Report{Verdict: trial.Running}
-		return r.apply(ctx, a, t.site, batches, running)
+		return r.apply(ctx, a, t.site, planned, len(batches), running)
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 	"banyan/server/internal/federation/fleet/packed"
 	"banyan/server/internal/federation/fleet/rollout"
 	"banyan/server/internal/federation/fleet/trial"
+	"banyan/settings"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -214,6 +215,7 @@ func (r *reconciler) withVersion(a *assignment, v *version) *assignment {
 	with := *a
 	with.version = v.Name
 	with.files = nil
+	with.named = nil
 	with.paths = map[model.Path]bool{}
 	switch {
 	case v.Renewed == "" || v.Renewed == a.renewed:
@@ -226,6 +228,10 @@ func (r *reconciler) withVersion(a *assignment, v *version) *assignment {
 
 	for _, file := range v.Files {
 		with.files = append(with.files, source{name: file.Name, text: []byte(file.Text), paths: file.Paths, shared: file.Shared})
+		if !file.Shared {
+			read, _ := settings.Read(file.Name, []byte(file.Text), noFiles) // planning reports its problems
+			with.named = read.Names()
+		}
 		for _, path := range file.Paths {
 			if file.Shared && !seesProfile(r.cfg.Router.Decider(), a.author.Principal, path) {
 				return nil
@@ -249,13 +255,23 @@ func (f *Fleet) DropSecrets(_ context.Context, paths []model.Path) error {
 	return nil
 }
 
+// endStaging deletes the state of an assignment's roll-out, and reports whether that has succeeded.
+func (r *reconciler) endStaging(ctx context.Context, key string) bool {
+	err := r.commit(ctx,
+		store.DeleteRecord{Space: goodSecretsSpace, Key: key}, store.DeleteRecord{Space: goodSpace, Key: key}, store.DeleteRecord{Space: stagingSpace, Key: key})
+	if err == nil {
+		delete(r.stagings, key)
+	}
+	return err == nil
+}
+
 // expireStagings deletes replaced secrets once they expire, and the state of assignments that are
 // no longer staged. It also works for an assignment that cannot be loaded.
 func (r *reconciler) expireStagings(ctx context.Context, all []tree.Context) {
 	renewed, dropped := map[string]string{}, map[string]bool{}
 	r.mu.Lock()
 	for i := range all {
-		if all[i].SettingNamed(settingStaged).Bool() {
+		if !all[i].SettingNamed(settingStaged).Equal(model.Bool(false)) {
 			renewed[all[i].ID.String()] = renewedIn(all[i].SettingNamed)
 		}
 		dropped[all[i].ID.String()] = r.dropped[all[i].ID]
@@ -271,10 +287,7 @@ func (r *reconciler) expireStagings(ctx context.Context, all []tree.Context) {
 		}
 		switch {
 		case !staged:
-			err := r.commit(ctx, secrets, store.DeleteRecord{Space: goodSpace, Key: key}, store.DeleteRecord{Space: stagingSpace, Key: key})
-			if err == nil {
-				delete(r.stagings, key)
-			}
+			r.endStaging(ctx, key)
 		case st.good == nil || st.good.secrets == nil || st.good.Renewed == present:
 			st.Replaced = time.Time{}
 		case st.Replaced.IsZero():

@@ -10,27 +10,42 @@ import (
 	"banyan/tree"
 )
 
-// Enforced returns the paths in this node's tree that an assignment enforces, each mapped to the
-// path of that assignment.
-func (f *Fleet) Enforced() map[model.Path]model.Path {
-	enforced := map[model.Path]model.Path{}
+// Enforcers returns a function that finds an assignment which would revert a change to a context of this
+// node's tree. names are as in settings.Names, and nil stands for the whole context.
+func (f *Fleet) Enforcers() func(path model.Path, names []string) (assignment model.Path, found bool) {
+	type enforcer struct {
+		assignment model.Path
+		whole      bool
+		names      []string
+	}
+	enforcers := map[model.Path][]enforcer{}
 	for _, stored := range assignmentsIn(f.cfg.Tree) {
-		a, err := newAssignment(f.cfg.Tree, f.cfg.Router.Decider(), stored.Path, stored.SettingNamed, "")
+		a, err := f.parseStored(&stored)
 		if err != nil || !a.enabled || !a.enforce {
 			continue
 		}
 		for _, s := range f.sitesOf(a) {
-			if !f.variable(a.author.Principal, &s.system, variableManaged).Value.Bool() {
+			if !f.isManaged(a, s) {
 				continue
 			}
+			owns := f.ownershipAt(target{a.id, s.Node})
 			for path := range a.paths {
-				if here, err := s.root.Join(path); err == nil {
-					enforced[here] = stored.Path
-				}
+				here, _ := s.root.Join(path) // too long a path gives the root, which is no context
+				c, _ := f.cfg.Tree.Lookup(here)
+				names, inFile := a.named[path]
+				enforcers[here] = append(enforcers[here], enforcer{a.path, a.resetOmitted || !inFile || owns.hasCreated(path, c.ID), names})
 			}
 		}
 	}
-	return enforced
+
+	return func(path model.Path, names []string) (model.Path, bool) {
+		for _, e := range enforcers[path] {
+			if e.whole || names == nil || slices.ContainsFunc(names, func(name string) bool { return slices.Contains(e.names, name) }) {
+				return e.assignment, true
+			}
+		}
+		return model.Root, false
+	}
 }
 
 // batch returns the batch ID that all requests for an assignment's version share, at all sites, so
@@ -44,15 +59,14 @@ func (a *assignment) batch() batchid.Batch {
 // LeftBehind returns the paths that an assignment contains now and would not contain after a
 // change. after is nil for a removal. batch and author identify the requests of the current version.
 func (f *Fleet) LeftBehind(present, after *tree.Context) (paths []string, batch batchid.Batch, author access.Principal) {
-	a, err := newAssignment(f.cfg.Tree, f.cfg.Router.Decider(), present.Path, present.SettingNamed, "")
+	a, err := f.parseStored(present)
 	if err != nil {
 		return nil, batch, author
 	}
-	a.id = present.ID
 
 	next := &assignment{}
 	if after != nil {
-		if next, err = newAssignment(f.cfg.Tree, f.cfg.Router.Decider(), after.Path, after.SettingNamed, ""); err != nil {
+		if next, err = f.parseStored(after); err != nil {
 			return nil, batch, author // the change will be refused
 		}
 	}

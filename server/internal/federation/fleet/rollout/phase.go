@@ -15,6 +15,8 @@ const (
 	Paused   = "paused"  // a user must review a finding
 	Stopped  = "stopped" // a site has rolled the version back
 	Complete = "complete"
+	// Incomplete means that every site has had its turn, and some refuse the version.
+	Incomplete = "incomplete"
 )
 
 // Held reports whether the roll-out is paused or stopped, until a user resumes it.
@@ -56,6 +58,19 @@ func (r *Rollout) Phase() (phase, reason string) {
 		return Waiting, r.waiting
 	}
 	return Running, fmt.Sprintf("ring %d", max(r.Ring, 1))
+}
+
+// Shown is Phase as users see it. It also depends on whether the assignment is enabled, and on the
+// number of sites at which it fails.
+func (r *Rollout) Shown(enabled bool, failed int) (phase, reason string) {
+	phase, reason = r.Phase()
+	switch {
+	case phase == Complete && failed > 0:
+		return Incomplete, fmt.Sprintf("the version is refused (sites: %d)", failed)
+	case (phase == Running || phase == Waiting) && !enabled:
+		return Waiting, "the assignment is paused"
+	}
+	return phase, reason
 }
 
 const floodReason = "a flood of new alerts"

@@ -47,6 +47,9 @@ type Member struct {
 	First   bool      `json:"first,omitempty"` // it is one of those that must pass before the rings grow
 	Tainted bool      `json:"tainted,omitempty"`
 	Excused bool      `json:"excused,omitempty"` // a user has resumed despite its current verdict
+	// Unchecked names a device that the version makes check less. Its polls stay good, so the site's
+	// trial does not notice.
+	Unchecked string `json:"unchecked,omitempty"`
 
 	lastReport time.Time // time of its latest report
 	silent     bool      // it has not reported for SilentFor
@@ -74,6 +77,10 @@ func New(version string) *Rollout {
 // Record stores a member's latest report.
 func (r *Rollout) Record(id string, report trial.Report, now time.Time) {
 	m := r.Members[id]
+	if report.Verdict == trial.Passed && m.Unchecked != "" {
+		report.Verdict = trial.Less
+		report.Detail = "less is watched than before at " + m.Unchecked + ", which no longer checks its response"
+	}
 	if m.Verdict != report.Verdict {
 		m.Excused = false
 	}

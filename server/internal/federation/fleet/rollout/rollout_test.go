@@ -126,6 +126,20 @@ func (f *fleet) expect(phase string, rings ...int) {
 	}
 }
 
+func TestShownPhase(t *testing.T) {
+	for _, c := range []struct {
+		proven, enabled bool
+		failed          int
+		want            string
+	}{
+		{false, true, 1, Running}, {false, false, 0, Waiting}, {true, true, 0, Complete}, {true, false, 0, Complete}, {true, true, 1, Incomplete},
+	} {
+		if got, _ := (&Rollout{Proven: c.proven}).Shown(c.enabled, c.failed); got != c.want {
+			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}
+
 func TestHarmGetsNoFurtherThanThreeSites(t *testing.T) {
 	for name, c := range map[string]struct {
 		effect
