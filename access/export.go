@@ -23,6 +23,8 @@ type Export struct {
 	// Related adds the alerts, checks, overrides and maintenance windows that are about what Paths
 	// matches.
 	Related bool `json:"related,omitempty"`
+	// ViewAlerts adds only the right to view the alerts that are about what Paths matches.
+	ViewAlerts bool `json:"-"`
 	// Withheld is not granted, even if the other fields cover it.
 	Withheld Withheld `json:"-"`
 	// Support lets the peer's administrators read the log of a node, restart it and test its network.

@@ -52,6 +52,7 @@ type policyRule struct {
 	right    model.Right
 	number   int
 	related  bool
+	alerts   bool // it gives view on the alerts about what it matches, also without related
 	exported bool // it is a pattern of an export
 }
 
@@ -120,7 +121,7 @@ func (p *Policy) MayMatchBelow(path model.Path, need model.Right) bool {
 }
 
 func (r *policyRule) mayMatchBelow(path model.Path) bool {
-	return r.pattern.MayMatchBelow(path) || r.related && r.reachesRelated(path)
+	return r.pattern.MayMatchBelow(path) || r.showsAlerts() && r.reachesRelated(path)
 }
 
 // guaranteed returns a lower bound on the policy's right over all paths that the pattern matches.

@@ -52,11 +52,17 @@ func (r *policyRule) denies() bool { return r.number != 0 && r.right == model.Ri
 
 // relatedVerdict returns the right that a rule matching an entity's subject gives on the entity.
 func (r *policyRule) relatedVerdict(e *Entity) verdict {
-	if !r.related {
-		return verdict{}
+	switch {
+	case r.related:
+		return verdict{e.rightFromSubject(r.right), r.number}
+	case r.alerts && e.Subject.Kind == KindOpenAlert:
+		return verdict{r.right, r.number}.viewOnly()
 	}
-	return verdict{e.rightFromSubject(r.right), r.number}
+	return verdict{}
 }
+
+// showsAlerts reports whether the rule extends to the alerts about what it matches.
+func (r *policyRule) showsAlerts() bool { return r.related || r.alerts }
 
 // limitsToView reports whether a rule makes a subject a view-only exception to a later rule, which
 // matches its alert too. Without Related in either, the later rule decides, as in older releases.
@@ -202,7 +208,7 @@ func (rules ruleList) onEveryAlert(e *Entity) verdict {
 func (rules ruleList) onAnyBelow(e *Entity, path model.Path) (best verdict) {
 	for i := range rules {
 		r := &rules[i]
-		if r.related && r.pattern.MayMatchBelow(path) {
+		if r.showsAlerts() && r.pattern.MayMatchBelow(path) {
 			best = best.or(r.relatedVerdict(e))
 		}
 		if r.includesBelow(path) {

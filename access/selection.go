@@ -60,7 +60,7 @@ func NewSelection(e Export, areas Areas) (*Selection, error) {
 	paths := minimal(e.Paths)
 	for _, pattern := range paths {
 		p.matchers = append(p.matchers, compile(pattern))
-		p.rules = append(p.rules, policyRule{matcher: compile(pattern), right: e.Right, number: len(p.rules) + 1, related: e.Related, exported: true})
+		p.rules = append(p.rules, policyRule{matcher: compile(pattern), right: e.Right, number: len(p.rules) + 1, related: e.Related, alerts: e.ViewAlerts, exported: true})
 		p.whole = p.whole || covers(pattern, model.Everything)
 	}
 	for _, h := range e.Hide {
@@ -75,6 +75,9 @@ func NewSelection(e Export, areas Areas) (*Selection, error) {
 	p.key, p.source = partKey(e, paths, people), e
 	if !p.whole { // older releases selected other contexts, so their consumers must compare
 		p.key += " related=" + strconv.FormatBool(e.Related)
+	}
+	if !p.whole && e.ViewAlerts {
+		p.key += " with alerts"
 	}
 	if e.Withheld&WithheldIncidents != 0 {
 		p.key += " without incidents"

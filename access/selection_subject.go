@@ -52,7 +52,7 @@ func (p *part) maySelectAlerts(definition model.Path, watched *Subject) bool {
 		subject := segmentsOf(pattern)
 		alerts := slices.Concat(segmentsOfPath(definition), subject[min(watched.Root.Depth(), len(subject)):], []string{"*"})
 		for i := range p.rules {
-			if r := &p.rules[i]; r.related && overlaps(r.pattern, pattern) || compare(segmentsOf(r.pattern), alerts, true) {
+			if r := &p.rules[i]; r.showsAlerts() && overlaps(r.pattern, pattern) || compare(segmentsOf(r.pattern), alerts, true) {
 				return true
 			}
 		}
@@ -79,7 +79,7 @@ func (p *part) hasAlertsOf(folder model.Path) bool {
 		return false
 	case len(devices) == 0:
 		devices = []model.Pattern{model.Everything}
-	case p.source.Related:
+	case p.source.Related, p.source.ViewAlerts:
 		return true
 	}
 

@@ -64,9 +64,12 @@ func (s *Selection) withheldAction(e *Entity) Withheld {
 	return needed
 }
 
-// supportFlag encodes Export.Support in the number in a filter's name. It must fit into eight bits,
-// or older nodes could not parse the withheld flags.
-const supportFlag = 1 << 7
+// These flags encode Export.Support and Export.ViewAlerts in the number in a filter's name. They must fit
+// into eight bits, or the release before could not parse the withheld flags.
+const (
+	supportFlag = 1 << 7
+	alertsFlag  = 1 << 6
+)
 
 // filterName is the name of an export in a restriction, which also carries what it withholds and whether
 // it allows support. Older nodes ignore the name, but would refuse the whole restriction for a new field.
@@ -74,6 +77,9 @@ func filterName(e *Export) string {
 	flags := int(e.Withheld)
 	if e.Support {
 		flags |= supportFlag
+	}
+	if e.ViewAlerts {
+		flags |= alertsFlag
 	}
 	if flags == 0 {
 		return "export"
@@ -84,6 +90,7 @@ func filterName(e *Export) string {
 // readFilterName is the inverse of filterName.
 func (e *Export) readFilterName() {
 	flags, err := strconv.ParseUint(strings.TrimPrefix(e.Name, "export-"), 10, 8) // 0 without a number
-	e.Withheld = Withheld(flags &^ supportFlag)
+	e.Withheld = Withheld(flags &^ (supportFlag | alertsFlag))
 	e.Support = err == nil && flags&supportFlag != 0
+	e.ViewAlerts = err == nil && flags&alertsFlag != 0
 }

@@ -110,7 +110,7 @@ func TestFileThatEverySiteRefusesIsNotAssigned(t *testing.T) {
 	inFleet(t, 2, func(f *stagedFleet) {
 		for file, want := range map[string]string{
 			"contexts: {/devices/new: {kind: http}}": "url",
-			webFile("url: 'ftp://x'"):                "every site",
+			webFile("expected_status: abc"):          "every site",
 			webFile("step: 2"):                       "has no setting",
 			webFile("password: {secret: lost}"):      "the secret lost is not known",
 			webFile("pol_interval: 1m"):              "no kind has a setting",

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -222,8 +223,11 @@ func (c *configurer) disableRelated(ctx context.Context, l *Link, arguments map[
 	info, _, err := c.nodes[provider.Node].client.lookup(ctx, linksPath)
 	for _, f := range info.GetFunctions() {
 		for _, p := range f.GetParameters() {
-			if p.GetName() == "related" {
+			switch p.GetName() {
+			case "related":
 				arguments["related"] = "false"
+			case "view_alerts":
+				arguments["view_alerts"] = strconv.FormatBool(l.Export.Related.IsNone())
 			}
 		}
 	}
@@ -243,8 +247,8 @@ func (c *configurer) applyExport(ctx context.Context, l *Link, part *Part) error
 		"links": model.String(provider.Link), "right": model.String(e.Right.String()), "root": model.String(e.Root.String()), "kinds": model.String(strings.Join(e.Kinds, ",")),
 		"except_kinds": model.String(strings.Join(e.ExceptKinds, ",")), "secrets": model.Bool(e.Secrets), "people": model.Bool(e.People),
 	}
-	if now, _ := settingOf(info, "related"); e.Related || valueOf(now).Bool() { // older releases lack it
-		settings["related"] = model.Bool(e.Related)
+	if !e.Related.IsNone() || boolSetting(info, "related") { // omitting it never widens an export that is there
+		settings["related"] = e.Related
 	}
 	paths := map[string]model.Value{"paths": model.String(pathPatterns(e))}
 	if part.Name != "" {

@@ -170,7 +170,7 @@ func (p *parser) export(n *yaml.Node, to *Export) {
 		case "secrets":
 			to.Secrets = p.Truth(e.Value, "secrets")
 		case "related":
-			to.Related = p.Truth(e.Value, "related")
+			to.Related = model.Bool(p.Truth(e.Value, "related"))
 		case "people":
 			to.People = p.Truth(e.Value, "people")
 		}

@@ -94,6 +94,7 @@ func TestWhatIsAboutADeviceFollowsIt(t *testing.T) {
 		}
 
 		n.create("berlin", "/alerts/hidden", "alert", "watch=/devices/hidden:setpoint", "when=false")
+		n.set("north", "/exports/hq:related", "false")
 		n.set("north", "/exports/hq:paths", "/sites/berlin/devices/sim/**")
 		n.expect(10*time.Second, "hq")
 		n.expectLeftOut("hq", true)
@@ -363,5 +364,37 @@ func TestHeavyHiddenDevicesAreNotAffected(t *testing.T) {
 
 		n.setRelatedRule("hq", "local", berlinAtHQ+"/devices/**")
 		expectAffected("local@hq", "device-down", 1)
+	})
+}
+
+func TestNewExportLetsItsConsumerViewAlerts(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	inNetworkOf(t, `
+network: related
+nodes: {hq: {}, north: {}, berlin: {}}
+links:
+  - {provider: berlin, consumer: north, dials: provider, export: {paths: ["/devices/sim/**"], right: operate}, mount: /berlin}
+  - {provider: north, consumer: hq, dials: provider, export: {paths: ["/berlin/devices/**"], right: operate}, mount: /north}
+`, func(n *alertNetwork) {
+		n.create("berlin", "/alerts/hot", "alert", "watch=/devices/*:setpoint", "when=value > 80", "message=hot")
+		n.create("berlin", "/maintenance/sim", "maintenance", "paths=/devices/sim", "enabled=false", farAhead)
+		for _, device := range []string{"sim", "hidden"} {
+			n.create("berlin", "/devices/"+device, "simulator", "poll_interval=2s")
+			time.Sleep(3 * time.Second)
+			n.set("berlin", "/devices/"+device+":setpoint", "91")
+		}
+		for _, place := range []string{"north", "hq"} {
+			alert := n.expect(10*time.Second, place, "hot")[0]
+			if _, err := n.act(place, &apiv1.ActOnAlertRequest{Id: alert.GetId(), Action: "acknowledge"}); err == nil {
+				n.Errorf("%s has acknowledged it", place)
+			}
+			n.omits("the tree of "+place, n.listed(place), "hidden", "berlin/maintenance", "berlin/incidents", "berlin/checks")
+			n.contains("the timeline", n.timeline(place, alert.GetId()), "raised")
+		}
+
+		n.set("berlin", "/exports/north:related", "false")
+		n.expect(10*time.Second, "north")
+		n.expectLeftOut("north", true)
 	})
 }

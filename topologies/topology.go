@@ -142,7 +142,7 @@ type Export struct {
 	ExceptKinds []string
 	Secrets     bool
 	People      bool
-	Related     bool
+	Related     model.Value // none if the file does not say
 }
 
 // User is a user at a node. For one whose Home is another node, the rules can only narrow what the

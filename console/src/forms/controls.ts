@@ -15,6 +15,7 @@ export function rememberForms(kinds: Kind[]): Kind[] {
 const CONVENTIONS: Control[] = [
   { setting: 'right', choices: RIGHTS },
   { setting: 'severity', choices: SEVERITIES },
+  { setting: 'related', choices: ['true', 'false'] },
   { setting: 'subnet', example: '10.0.4.0/24' },
   ...['body', 'text', 'script', 'file', 'ca'].map((setting) => ({ setting, syntax: 'lines' })),
 ];

@@ -2,6 +2,7 @@ package federation
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"banyan/cmd/banyan/internal/cli"
@@ -79,7 +80,8 @@ func newExportAdd(c *cli.Invocation) *cobra.Command {
 		Use:   "add NAME --link LINK",
 		Short: "Export another subtree over a link",
 		Long: `Add an export to one or more links. The consumer mounts it by name with "banyan mounts add".
-A consumer's rights are the union of all exports for its link.`,
+A consumer's rights are the union of all exports for its link. It can view the alerts of the
+exported devices, unless you give --related=false. Acting on them needs --related.`,
 		Example: `  banyan exports add pumps --link hq --path '/devices/pumps/**' --related --right operate
   banyan exports add everything --link hq,ops --preset whole-tree
   banyan exports add values --link hq --path '/devices/**' --show variables --events warning --hide host:name`,
@@ -92,10 +94,13 @@ A consumer's rights are the union of all exports for its link.`,
 			given := cli.Texts("links", strings.Join(links, ","), "paths", strings.Join(paths, ","), "right", right, "root", root,
 				"kinds", strings.Join(kinds, ","), "except_kinds", strings.Join(except, ","),
 				"preset", preset, "shows", strings.Join(shows, ","), "events", events, "hide", strings.Join(hide, ","))
-			for name, set := range map[string]bool{"secrets": secrets, "people": people, "related": related} {
+			for name, set := range map[string]bool{"secrets": secrets, "people": people} {
 				if set {
 					given[name] = "true"
 				}
+			}
+			if cmd.Flags().Changed("related") {
+				given["related"] = strconv.FormatBool(related)
 			}
 			return createBelow(c, cmd, cli.ExportsPath, args[0], kindExport, label, given)
 		},

@@ -156,7 +156,6 @@ const ALL = {
       icon: 'upload',
       kinds: ['export'],
       columns: ['links', 'paths', 'right', 'related', 'secrets'],
-      preset: { related: true },
     },
     'view',
   ),

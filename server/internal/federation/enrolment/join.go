@@ -131,7 +131,7 @@ func (l *Enrolment) linkCommit(path model.Path, settings []store.Setting) store.
 func checkSide(role string, args controller.Arguments) error {
 	others := []string{"mount"}
 	if role == links.RoleConsumer {
-		others = []string{"paths", "right", links.SettingSecrets, links.SettingRelated, access.SettingSupport, tunnel.SettingAllow}
+		others = []string{"paths", "right", links.SettingSecrets, links.SettingRelated, links.ParameterViewAlerts, access.SettingSupport, tunnel.SettingAllow}
 	}
 	for _, other := range others {
 		if args.Text(other, "") != "" || args[other].Type() == model.TypeBool && args[other].Bool() {
@@ -204,13 +204,9 @@ func (l *Enrolment) addSide(commit *store.Commit, role, name string, args contro
 	if err := l.addGrants(settings, args); err != nil {
 		return err
 	}
-	related := args[links.SettingRelated]
-	storable := l.Config.Releases.CanStore(controller.KindExport, links.SettingRelated)
-	if related.Bool() && !storable {
-		return &model.Error{Kind: model.KindConflict, Detail: "related is newer than the cluster version", Remedy: "upgrade all members first"}
-	}
-	if related.Bool() || related.IsNone() && storable {
-		settings[links.SettingRelated] = model.Bool(true)
+	related := args[links.SettingRelated].IsNone() || args[links.SettingRelated].Bool()
+	if related || !args[links.ParameterViewAlerts].Bool() {
+		settings[links.SettingRelated] = model.Bool(related)
 	}
 	// Validate the export before it is stored.
 	schema := l.Kinds[controller.KindExport].Schema

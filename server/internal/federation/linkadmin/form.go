@@ -26,7 +26,7 @@ var exportForm = model.Form{
 	{Setting: "links", Basic: true, Kinds: []string{"link"}, Syntax: model.SyntaxName, List: true},
 	{Setting: "preset", Basic: true, Choices: []string{"custom", "whole-tree", "alerts-only"}},
 	{Setting: "paths", Basic: true, Syntax: model.SyntaxPatterns, List: true},
-	{Setting: "related", Basic: true},
+	{Setting: "related", Basic: true, Choices: []string{"true", "false"}},
 	{Setting: "right", Basic: true, Choices: []string{"view", "operate", "configure", "administer"}},
 	{Setting: "allow_support", Basic: true},
 	{Setting: "allow_tunnel", Basic: true, Syntax: model.SyntaxCode, List: true, Example: "10.0.0.0/24:22"},

@@ -31,7 +31,7 @@ var LinksSchema = model.Schema{
 				{Name: "paths", Type: model.TypeString, Optional: true, Description: "For a provider: path patterns to export, separated by commas; by default /**."},
 				{Name: "right", Type: model.TypeString, Optional: true, Description: "For a provider: the highest right that is granted, by default view."},
 				{Name: links.SettingSecrets, Type: model.TypeBool, Optional: true, Description: "For a provider: lets the consumer write secret settings, such as the passwords of devices. It can never read them."},
-				relatedParameter,
+				relatedParameter, viewAlertsParameter,
 				{Name: "dials", Type: model.TypeString, Optional: true, Description: "Who opens connections: joiner (the default) or inviter."},
 				{Name: "expires", Type: model.TypeDuration, Optional: true, Description: "How long the invitation is valid, by default 15m."},
 				{Name: "addresses", Type: model.TypeString, Optional: true, Description: "Addresses at which the other node can reach this one, as host:port or https://host, separated by commas. The default is the listen address or, if that is a wildcard, the machine's names and addresses."},
@@ -49,7 +49,7 @@ var LinksSchema = model.Schema{
 				{Name: "paths", Type: model.TypeString, Optional: true, Description: "As provider: path patterns to export; by default /**."},
 				{Name: "right", Type: model.TypeString, Optional: true, Description: "As provider: the highest right that is granted, by default view."},
 				{Name: links.SettingSecrets, Type: model.TypeBool, Optional: true, Description: "As provider: lets the consumer write secret settings, such as the passwords of devices. It can never read them."},
-				relatedParameter,
+				relatedParameter, viewAlertsParameter,
 				{Name: "mount", Type: model.TypeString, Optional: true, Description: "As consumer: where to mount the other node's tree."},
 				{Name: "addresses", Type: model.TypeString, Optional: true, Description: "Addresses at which the inviter can reach this node, if the inviter dials."},
 				links.ProxyParameters[0], links.ProxyParameters[1], links.ProxyParameters[2],
@@ -165,4 +165,9 @@ var mountSchema = model.Schema{
 var relatedParameter = model.Field{
 	Name: links.SettingRelated, Type: model.TypeBool, Optional: true,
 	Description: "For a provider: whether the alerts, checks and maintenance windows of the exported devices are exported too. Default true.",
+}
+
+var viewAlertsParameter = model.Field{
+	Name: links.ParameterViewAlerts, Type: model.TypeBool, Optional: true,
+	Description: "For a provider, if related is false: whether the alerts of the exported devices can still be viewed.",
 }

@@ -19,7 +19,11 @@ const (
 )
 
 // SettingRelated also exports the alerts, checks and maintenance windows of the exported contexts.
+// While it has no value, only their alerts can be viewed.
 const SettingRelated = "related"
+
+// ParameterViewAlerts makes an invitation without SettingRelated leave that setting unset, instead of false.
+const ParameterViewAlerts = "view_alerts"
 
 // Presets of exports.
 const (
@@ -45,8 +49,8 @@ var EntitySettings = []model.Setting{
 		Description: "Minimum severity of exported events: debug, info, notice, warning, error, critical or none."},
 	{Name: SettingHide, Type: model.TypeString, Right: model.RightAdminister,
 		Description: "Individual settings, variables, functions and events to hide, separated by commas: NAME, or KIND:NAME for one kind of context."},
-	{Name: SettingRelated, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
-		Description: "Whether the alerts, checks and maintenance windows of the exported devices and sites are exported too. With the right operate, the other node can then start maintenance."},
+	{Name: SettingRelated, Type: model.TypeBool, Right: model.RightAdminister,
+		Description: "Whether the alerts, incidents, checks and maintenance windows of the exported devices and sites are exported too. With the right operate, the other node can then act on them. If unset, it can only view the alerts."},
 }
 
 // readEntities parses the settings that select each context's visible entries.

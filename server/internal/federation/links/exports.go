@@ -114,7 +114,7 @@ func ReadExport(name string, setting func(string) model.Value) (access.Export, m
 	e := access.Export{
 		Name: name, Kinds: controller.SplitList(setting(SettingKinds).Text()), ExceptKinds: controller.SplitList(setting(SettingExceptKinds).Text()),
 		Secrets: setting(SettingSecrets).Bool(), People: setting(SettingPeople).Bool(), Related: setting(SettingRelated).Bool(),
-		Withheld: readWithheld(setting), Support: setting(access.SettingSupport).Bool(),
+		Withheld: readWithheld(setting), Support: setting(access.SettingSupport).Bool(), ViewAlerts: setting(SettingRelated).IsNone(),
 	}
 	var err error
 	if e.Right, err = model.ParseRight(setting(SettingRight).Text()); err != nil {

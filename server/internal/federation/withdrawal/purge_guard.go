@@ -64,7 +64,7 @@ func includes(old, next *access.Export) bool {
 	addsKind := len(old.Kinds) > 0 && (len(next.Kinds) == 0 || !isSubset(next.Kinds, old.Kinds))
 	omitsAsMuch := isSubset(old.ExceptKinds, next.ExceptKinds) && isSubset(old.Hide, next.Hide) && isSubset(old.Without, next.Without)
 	addsUsers := next.People && !old.People
-	addsRelated := next.Related && !old.Related
+	addsRelated := !old.Related && (next.Related || next.ViewAlerts && !old.ViewAlerts)
 	addsContexts := addsPath || addsKind || addsUsers
 	return omitsAsMuch && !addsContexts && !addsRelated
 }
