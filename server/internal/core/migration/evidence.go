@@ -135,3 +135,10 @@ func (e *evidence) endOfTrimmedAudit() model.Time {
 	}
 	return end
 }
+
+// enforcedWholeContexts reports whether an assignment is enforced, and is from when assignments reset all
+// that they omit.
+func (*evidence) enforcedWholeContexts(c *tree.Context) bool {
+	isOld := c.Schema.SettingIndex("reset_omitted") < 0 || defaultOf(c.Schema, "reset_omitted").Bool()
+	return isOld && c.SettingNamed("enforce").Bool()
+}

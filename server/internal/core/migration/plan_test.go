@@ -79,6 +79,7 @@ func TestWhatIsWritten(t *testing.T) {
 	setBy := func(name, what string) store.AuditRow {
 		return store.AuditRow{Audit: store.Audit{Operation: "set", Path: "/x", Name: name, What: what}}
 	}
+	consents := []string{"allow_incidents:true", "allow_probes:true", "allow_label:true", "allow_changes:true"}
 	for _, c := range []struct {
 		evidence *evidence
 		context  *tree.Context
@@ -108,6 +109,15 @@ func TestWhatIsWritten(t *testing.T) {
 
 		{evidenceOf("0.6.0"), stored(t, "mqtt", "topics=#", "discover:false"), "discover=false"},
 		{evidenceOf("0.6.0 0.7.0"), stored(t, "mqtt", "topics=#", "discover:true"), ""},
+
+		{evidenceOf("0.6.0"), stored(t, "fleet-assignment", "enforce:false=true"), "reset_omitted=true"},
+		{evidenceOf("0.6.0"), stored(t, "fleet-assignment", "enforce:false=true", "reset_omitted:true"), "reset_omitted=true"},
+		{evidenceOf("0.6.0"), stored(t, "fleet-assignment", "enforce:false"), ""},
+		{evidenceOf("0.6.0 0.7.0"), stored(t, "fleet-assignment", "enforce:false=true", "reset_omitted:false"), ""},
+
+		{evidenceOf("0.6.0"), stored(t, "export", append(consents, "related:false")...), "related=false"},
+		{evidenceOf("0.6.0"), stored(t, "export", append(consents, "related:false=true")...), ""},
+		{evidenceOf("0.6.0 0.7.0"), stored(t, "export", append(consents, "related")...), ""},
 
 		{evidenceOf("0.6.0"), stored(t, "user", "quiet_hours=sun", "timezone:UTC"), "timezone=UTC"},
 		{evidenceOf("0.6.0"), stored(t, "user", "quiet_hours=sun", "timezone:UTC=Asia/Tokyo"), ""},

@@ -7,6 +7,7 @@ import (
 )
 
 var (
+	on  = model.Bool(true)
 	off = model.Bool(false)
 	utc = model.String("UTC")
 
@@ -54,6 +55,12 @@ var steps = []step{
 
 	// Discovery would give the values of a topic other names.
 	{Kinds: []string{"mqtt"}, Setting: "discover", Pin: off, Universal: true, Needs: "topics"},
+
+	// An enforced assignment goes on reverting every setting of its contexts.
+	{Kinds: []string{"fleet-assignment"}, Setting: "reset_omitted", Pin: on, When: (*evidence).enforcedWholeContexts},
+
+	// An export that did not have alerts does not get them.
+	{Kinds: export, Setting: "related", Pin: off},
 }
 
 // step is one change to the stored contexts of some kinds. It has one of Pin, PinOf, Drop, MoveTo and Adds.
