@@ -19,7 +19,6 @@ test('assign a file to a site, see it drift, sync it, and prune it', async ({ ne
     File: 'contexts:\n  /assigned: {kind: folder, label: From headquarters, tags: {ring: one}}',
   });
   await page.screenshot({ path: join(outputDir, 'add.png') });
-  await page.getByRole('dialog').getByLabel('Staged', { exact: true }).uncheck();
   await submit(page, 'Add assignment');
   await closeAdded(page);
   const berlin = page.getByRole('row').filter({ hasText: BERLIN });
@@ -64,7 +63,7 @@ test('a staged assignment pauses when a device stops answering, and is resumed',
     Sites: BERLIN,
     File: 'contexts:\n  /devices/staged: {kind: simulator, settings: {fail_ratio: 1}}',
   });
-  await page.getByRole('dialog').getByLabel('Staged', { exact: true }).check();
+  await page.getByRole('dialog').getByLabel('Staged', { exact: true }).selectOption('true');
   await submit(page, 'Add assignment');
   await closeAdded(page);
   await expect(page.getByText('The staged roll-out is running: ring 1.')).toBeVisible({ timeout: 20_000 });
