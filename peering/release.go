@@ -64,14 +64,6 @@ func (l *link) noteSoftware(version string) {
 	}
 }
 
-// Outdated reports whether the peer of a link was outdated when it last connected.
-func (h *Hub) Outdated(name string) bool {
-	h.mu.Lock()
-	r := h.links[name]
-	h.mu.Unlock()
-	return r != nil && r.link.statusNow().Release.Outdated
-}
-
 // checkRestricted refuses to send an outdated provider the request or search of a restricted caller,
 // since it may act with the export's whole rights. It must be called after the client has been
 // chosen: a connection's release is recorded before its client can be.

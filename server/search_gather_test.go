@@ -25,8 +25,6 @@ func (p silentNodes) Search(s *search.Query) []*search.Mount {
 	return []*search.Mount{s.Over(p, at, &search.Owners{Tree: s.Node.Tree, Below: at.Path, Sets: new(atomic.Uint64)})}
 }
 
-func (silentNodes) Outdated(string) bool { return false }
-
 func (silentNodes) AskSearch(ctx context.Context, _ string, _ *linkv1.SearchRequest) (*linkv1.SearchResponse, error) {
 	<-ctx.Done()
 	return nil, ctx.Err()

@@ -3356,7 +3356,7 @@ type Principal struct {
 	Person      string                 `protobuf:"bytes,1,opt,name=person,proto3" json:"person,omitempty"`
 	Node        string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
 	Relays      []string               `protobuf:"bytes,3,rep,name=relays,proto3" json:"relays,omitempty"`
-	Restriction *Restriction           `protobuf:"bytes,4,opt,name=restriction,proto3" json:"restriction,omitempty"` // sent with Execute and Look
+	Restriction *Restriction           `protobuf:"bytes,4,opt,name=restriction,proto3" json:"restriction,omitempty"` // sent with Execute and Look, and with a restricted search
 	// The caller lacks, on a part of the node that is asked, the right that the request or search needs.
 	// It is then not sent to an outdated node.
 	Restricted    bool `protobuf:"varint,5,opt,name=restricted,proto3" json:"restricted,omitempty"`

@@ -26,7 +26,7 @@ func TestMixedLinks(t *testing.T) {
 				newer, link = site, "/links/hq"
 			}
 			newer.await(shown, "links")
-			newer.await(map[bool]string{true: `^it runs release`, false: `^"" +good`}[outdated], "get", link+":release_problem")
+			newer.await(map[bool]string{true: `^it runs release`, false: `^ +good`}[outdated], "get", link+":release_problem")
 			if outdated {
 				newer.await(`upgrade \w+: it runs release `+shown, "alerts")
 			}

@@ -105,5 +105,5 @@ func TestOutdatedSiteDeliversAlertsAndServesNoConfinedUser(t *testing.T) {
 
 	site.stop()
 	site.start(current)
-	hq.await(`^"" +good`, "get", "/links/site:release_problem")
+	hq.await(`^ +good`, "get", "/links/site:release_problem")
 }

@@ -27,6 +27,7 @@ func TestConfinedUsersGainNothingFromARelease(t *testing.T) {
 			const definition = " alert watch=/devices/*:setpoint when=value>80"
 
 			top.cli(strings.Fields("create " + far + "/alerts/hot" + definition)...)
+			top.cli(strings.Fields("create " + far + "/alerts/old" + definition)...)
 			_, outdated := release.shownAs(t)
 			if !outdated || name == "owner" { // at an outdated relay, this user's rights are restricted too
 				eventually(t, func() error {
@@ -36,7 +37,7 @@ func TestConfinedUsersGainNothingFromARelease(t *testing.T) {
 			}
 			for _, command := range []string{
 				"set " + far + pump + ":setpoint 5", "set " + far + pump + ":step 2", "call " + far + pump + ":poll_now",
-				"create " + far + "/devices/new simulator points=2", "remove " + far + "/devices/new",
+				"create " + far + "/devices/new simulator points=2", "remove " + far + "/alerts/old",
 				"create " + far + "/dashboards/d dashboard", "create " + far + "/alerts/part" + definition,
 			} {
 				if out, err := part(command); outdated && !strings.Contains(out, "upgrade that node") || !outdated && err != nil {
@@ -62,7 +63,8 @@ func TestConfinedUsersGainNothingBehindThePreviousRelease(t *testing.T) {
 	relay, site := newPair(t, releaseIn(dir), release)
 	top := newNode(t, current, "top")
 	relay.cli("join", top.cli("invite", "north", "--as", "consumer", "--mount", "/north"), "--export", "/**", "--right", "configure")
-	site.cli("create", "/alerts/hot", "alert", "watch=/devices/pump:seed", "when=value > 80", "message=the pump is hot")
+	site.cli("create", "/alerts/hot", "alert", "watch=/devices/pump:setpoint", "when=value > 80", "message=the pump is hot")
+	site.cli("set", pump+":setpoint", "90")
 	top.await("the pump is hot", "alerts")
 
 	part := top.addUser("part", far+"/devices/vault/**=none", far+"/**=configure")

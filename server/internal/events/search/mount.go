@@ -21,7 +21,6 @@ import (
 type SearchedHub interface {
 	AskSearch(ctx context.Context, link string, request *linkv1.SearchRequest) (*linkv1.SearchResponse, error)
 	AskCount(ctx context.Context, link string, request *linkv1.CountRequest) (*linkv1.CountResponse, error)
-	Outdated(link string) bool
 }
 
 // Mount is the part of a search that goes through one mount. It covers only what the caller may see
@@ -193,32 +192,26 @@ func (m *Mount) Request() *linkv1.SearchRequest {
 	if m.foreign {
 		m.widened = m.withholdTerms(q)
 	}
-	if m.isRestricted(at) {
-		caller := q.GetPrincipal()
-		q.Principal = &linkv1.Principal{Person: caller.GetPerson(), Node: caller.GetNode(), Relays: caller.GetRelays(), Restricted: true}
+	if s.Decider != nil && !s.Decider.CoversBelow(s.Who, p.Path, model.RightView) {
+		q.Principal = m.restricted(q.GetPrincipal())
 	}
 	return q
 }
 
-// isRestricted reports whether the search below a path must not be sent to an outdated node. A peer
-// that is not outdated may forward it to one, so what counts then is the node that owns the path.
-func (m *Mount) isRestricted(at model.Path) bool {
-	s := m.search
-	if s.Restricted == nil || !s.Restricted(m.Point.Path) {
-		return false
-	}
-	if m.Hub.Outdated(m.Point.Link) {
-		return true
+// restricted marks a caller from whom a part of the mount is hidden, so that no outdated node is asked.
+// Their rights go along, for a relay to decide the same about its own mounts. Without them, it takes
+// the caller for restricted everywhere.
+func (m *Mount) restricted(caller *linkv1.Principal) *linkv1.Principal {
+	marked := &linkv1.Principal{Person: caller.GetPerson(), Node: caller.GetNode(), Relays: caller.GetRelays(), Restricted: true}
+	if m.foreign {
+		return marked
 	}
 
-	searched, exists := s.Node.Tree.Lookup(at)
-	for exists && at != m.Point.Path {
-		if above, there := s.Node.Tree.Lookup(at.Parent()); there && len(above.Route) < len(searched.Route) {
-			return s.Restricted(at)
-		}
-		at = at.Parent()
+	rights, err := m.search.Decider.Restrict(m.search.Who, []access.Mount{{Path: m.Point.Path, Export: m.Point.Export}}).Encode()
+	if err == nil {
+		marked.Restriction = &linkv1.Restriction{Author: "search", Rights: rights}
 	}
-	return true
+	return marked
 }
 
 // deeper returns whichever of two paths is at or below the other.

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"banyan/access"
 	"banyan/condition"
 	"banyan/model"
 	"banyan/proto/linkv1"
@@ -52,14 +53,16 @@ type Query struct {
 	Most         int               // response size limit; 0 for eventlog.MostFetched
 	share        int               // response size limit for each node asked
 
+	// Decider and Who tell on which mounts the caller is restricted. If Decider is nil, on none.
+	Decider *access.Decider
+	Who     access.Principal
+
 	Shows func(*tree.Context) bool // whether the caller may see a context; must not call the tree
 	// Blind hides the targets of references from conditions. Only the caller's own node can decide
 	// whether the caller may see them.
-	Blind bool
-	// Restricted reports whether anything at or below a path is hidden from the caller. If nil, nothing is.
-	Restricted func(model.Path) bool
-	Reaches    func(model.Path) bool             // false if the caller certainly sees nothing at or below a path
-	Sight      func(below model.Path) EventSight // the caller's filter for events at and below a path
+	Blind   bool
+	Reaches func(model.Path) bool             // false if the caller certainly sees nothing at or below a path
+	Sight   func(below model.Path) EventSight // the caller's filter for events at and below a path
 }
 
 // EventSight decides which events a caller asks for and may see. It is not safe for concurrent use.

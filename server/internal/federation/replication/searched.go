@@ -1,10 +1,12 @@
 package replication
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
 
+	"banyan/access"
 	"banyan/condition"
 	"banyan/model"
 	"banyan/proto"
@@ -75,9 +77,12 @@ func (x *eventExports) buildQuery(link string, e *EventExport, q *linkv1.SearchR
 	s := &search.Query{
 		Node: x.replication.searcher, Log: x.replication.logs.All[q.GetLog()], Source: q.GetSource(), Name: q.GetName(), Text: q.GetText(), Where: q.GetWhere(), Principal: x.replication.PrincipalOf(who),
 		Reading: turns, Gathered: &others.Gathered,
-		Shows:      func(c *tree.Context) bool { return root.Contains(c.Path) && e.sends(c) },
-		Reaches:    e.selected.MayMatchBelow,
-		Restricted: func(model.Path) bool { return q.GetPrincipal().GetRestricted() },
+		Shows:   func(c *tree.Context) bool { return root.Contains(c.Path) && e.sends(c) },
+		Reaches: e.selected.MayMatchBelow,
+	}
+	if q.GetPrincipal().GetRestricted() {
+		s.Decider, s.Who = x.replication.Links.Config.Policies.Decider(), who
+		s.Who.Restriction = cmp.Or(who.Restriction, &access.Restriction{})
 	}
 	s.EventSearch = store.EventSearch{
 		From: model.Time(q.GetFrom()), Until: model.Time(q.GetUntil()), Newest: q.GetNewest(), Least: model.Severity(min(q.GetSeverity(), uint32(model.SeverityCritical))),

@@ -66,11 +66,11 @@ func (a *API) NewSearch(ctx context.Context, q *apiv1.SearchRequest) (*search.Qu
 		Condition: filter.Where,
 		Principal: &linkv1.Principal{Person: who.Chain.Person.Name, Node: a.node.Name},
 		Reading:   a.node.Searcher.TurnsOf(who),
+		Decider:   decider, Who: who,
 		Shows: func(c *tree.Context) bool {
 			return controller.Sees(decider, who, c) || c.Schema.Kind == access.KindAlert && decider.MayMatchBelow(who, c.Path)
 		},
-		Restricted: func(path model.Path) bool { return !decider.CoversBelow(who, path, model.RightView) },
-		Reaches:    func(path model.Path) bool { return decider.MayMatchBelow(who, path) },
+		Reaches: func(path model.Path) bool { return decider.MayMatchBelow(who, path) },
 		Sight: func(below model.Path) search.EventSight {
 			own := *filter
 			own.Seen, own.Below = nil, below
