@@ -14,8 +14,7 @@
   let { window, name, verb, nodeOf, close }: Props = $props();
 
   const recurs = $derived(Boolean(window.parts[0]?.at));
-  const older = $derived(window.parts.find((part) => part.ended_early === undefined));
-  const mayEndOnce = $derived(recurs && isInEffect(window) && !older);
+  const mayEndOnce = $derived(recurs && isInEffect(window));
   let scope = $state('once');
   const thisTime = $derived(mayEndOnce && scope === 'once');
 
@@ -42,8 +41,6 @@
   {#if mayEndOnce}
     <label class="row"><input type="radio" value="once" bind:group={scope} />This time only</label>
     <label class="row"><input type="radio" value="all" bind:group={scope} />For good</label>
-  {:else if recurs && older && verb === 'End'}
-    <p class="soft"><bdi>{nodeOf(older.path)}</bdi> runs an earlier release, which cannot end it for this time only.</p>
   {/if}
   <p class="soft">
     {verb === 'Cancel'

@@ -46,19 +46,18 @@ it. During a window, alerts stay listed, but nobody is notified and no correctiv
 
 // window is a maintenance window of one node.
 type window struct {
-	Path             string   `json:"path"`
-	State            string   `json:"state"`
-	Paths            string   `json:"paths"` // in the tree of its node
-	From             string   `json:"from,omitempty"`
-	Until            string   `json:"until,omitempty"`
-	Comment          string   `json:"comment,omitempty"`
-	Via              []string `json:"via,omitempty"`
-	Stale            string   `json:"stale,omitempty"`
-	notBegun         bool
-	recurs           bool
-	inEffect         string // "true", "false", or empty if its node does not say
-	endedEarly       string
-	canEndOccurrence bool // its node can end one occurrence
+	Path       string   `json:"path"`
+	State      string   `json:"state"`
+	Paths      string   `json:"paths"` // in the tree of its node
+	From       string   `json:"from,omitempty"`
+	Until      string   `json:"until,omitempty"`
+	Comment    string   `json:"comment,omitempty"`
+	Via        []string `json:"via,omitempty"`
+	Stale      string   `json:"stale,omitempty"`
+	notBegun   bool
+	recurs     bool
+	inEffect   string // "true", "false", or empty if its node does not say
+	endedEarly string
 }
 
 // fetchWindows returns the windows of all tiers that have not ended. If name is not empty, it returns
@@ -90,7 +89,6 @@ func fetchWindows(ctx context.Context, client *cli.Client, name string) ([]windo
 		w.recurs = text("at") != ""
 		w.inEffect = text("in_effect")
 		w.endedEarly = text("ended_early")
-		_, w.canEndOccurrence = cli.ReadingOf(info, "ended_early")
 		if until, err := model.ParseTime(w.Until); err == nil && until <= now {
 			continue
 		}

@@ -80,12 +80,6 @@ func endThisTime(ctx context.Context, client *cli.Client, name string, o *window
 	if len(windows) == 0 {
 		return noSuchWindow(name)
 	}
-	if i := slices.IndexFunc(windows, func(w window) bool { return w.recurs && !w.canEndOccurrence }); i >= 0 {
-		return &model.Error{
-			Kind: model.KindUnsupported, Detail: "the node of " + cli.Clean(windows[i].Path) + " runs an earlier release, which cannot end one occurrence; nothing was changed",
-			Remedy: "upgrade that node, or end the window for good and plan it again",
-		}
-	}
 	windows = slices.DeleteFunc(windows, func(w window) bool { return w.notBegun || w.inEffect == "false" && w.Stale == "" })
 	if len(windows) == 0 {
 		return &model.Error{Kind: model.KindConflict, Detail: "the window " + cli.Clean(name) + " is not in effect now", Remedy: "to end all its occurrences, give --for-good"}

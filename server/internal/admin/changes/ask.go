@@ -129,7 +129,7 @@ func pathsIn(root model.Path, paths []model.Path) (inside []model.Path) {
 
 func gapOf(m *links.Mount, err error) gap {
 	g := gap{Path: m.Path, Node: m.Link, Cause: causeUnreachable, Detail: controller.Clip(err.Error(), maxDetail)}
-	if model.KindOf(err) == model.KindNotFound { // an older release reports the function as missing
+	if model.KindOf(err) == model.KindNotFound { // an outdated node reports the function as missing
 		g.Cause, g.Detail = causeTooOld, ""
 	}
 	return g

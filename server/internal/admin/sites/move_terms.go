@@ -29,8 +29,8 @@ func (s *Service) carriedTerms(m *siteMove) []model.Argument {
 	return slices.DeleteFunc(s.termsOf(m), func(term model.Argument) bool { return !s.carries(m, term.Name) })
 }
 
-// carries reports whether the region's invitation accepts a setting of the mount. The invitation of an
-// older release accepts none, and a site that has arrived is not invited again.
+// carries reports whether the region's invitation accepts a setting of the mount. A site that has
+// arrived is not invited again.
 func (s *Service) carries(m *siteMove, setting string) bool {
 	region, there := s.linksAt(m.Region)
 	if !there || s.hasArrived(m) {

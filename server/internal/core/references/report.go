@@ -124,7 +124,7 @@ func Results(notes []Note) []model.Argument {
 	return []model.Argument{{Name: resultName, Value: model.TableValue(table)}}
 }
 
-// Notes decodes a report. It returns false if there is none, as from an older release.
+// Notes decodes a report. It returns false if there is none, as from an outdated node.
 func Notes(results []model.Argument) (notes []Note, reported bool) {
 	for _, result := range results {
 		table := result.Value.Table()

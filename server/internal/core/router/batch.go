@@ -223,15 +223,11 @@ func (b *batch) change(ctx context.Context, request *Request, e *Edit) error {
 // annotates reports whether an edit changes the label, the position or the tags.
 func (e *Edit) annotates() bool { return e.Label != nil || e.Location != nil || len(e.Tags) > 0 }
 
-// changesNothing is the error text for an empty change. Every release uses this wording, and
-// mountedSecrets matches it.
-const changesNothing = "it changes neither a setting nor the label"
-
 // mayChange authorizes each given setting and the label, and checks names and types.
 func (b *batch) mayChange(request *Request, e *Edit, c *tree.Context) error {
 	asks := b.q.DryRun && len(b.q.Document) > 0 // the request only asks whether the batch was applied before
 	if len(e.Settings) == 0 && !e.annotates() && !asks {
-		return model.Errorf(model.KindInvalid, changesNothing)
+		return model.Errorf(model.KindInvalid, "it changes neither a setting nor the label")
 	}
 	for i, a := range e.Settings {
 		found, there := Settable(c.Schema, a.Name)

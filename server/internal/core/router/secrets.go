@@ -10,8 +10,7 @@ import (
 )
 
 // Mirrors do not show whether a secret is set, so they are not enough for comparing a settings file
-// with the tree. The owner is asked with a dry run whose edits change nothing. Older releases
-// refuse that as invalid.
+// with the tree. The owner is asked with a dry run whose edits change nothing.
 
 // secretColumns are those of the answer: one row for each secret that the caller may set.
 var secretColumns = []model.Column{{Name: "edit", Type: model.TypeInt64}, {Name: "setting", Type: model.TypeString}, {Name: "set", Type: model.TypeBool}}

@@ -20,7 +20,7 @@ import (
 
 const (
 	roundEvery = 10 * time.Second
-	// recheckEvery catches changes further down that were not relayed, as older releases do not.
+	// recheckEvery catches changes further down that were not relayed.
 	recheckEvery = 24 * time.Hour
 )
 

@@ -103,7 +103,7 @@ func (r *run) replay(ctx context.Context, s *series, from, until int64, to repla
 	if err != nil {
 		return 0, err
 	}
-	samplesFrom := until // an older owner does not say where its samples begin
+	samplesFrom := until
 	if len(page.Points) > 0 {
 		samplesFrom = page.Points[0].Time - page.Points[0].Time%archive.Hour
 	}
