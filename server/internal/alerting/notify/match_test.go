@@ -22,7 +22,9 @@ func newMatcher(t *testing.T, pairs ...string) *matcher {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &matcher{T: t, activeRoute: activeRoute{route: r, tracker: paging.NewTracker(&r.Policy)}, now: noon}
+	tracker := paging.NewTracker(&r.Policy)
+	tracker.IsPager = func(string) bool { return false }
+	return &matcher{T: t, activeRoute: activeRoute{route: r, tracker: tracker}, now: noon}
 }
 
 // set offers an active warning about /devices/ID.
