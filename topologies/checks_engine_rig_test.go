@@ -55,7 +55,7 @@ var (
 		},
 		{Name: "link", Table: "slots", Variable: "link", AfterBoot: 3 * time.Minute, Identity: "alias", Learn: `value == "up"`, Warning: profiles.Level{When: `value == "down"`}, Message: "{device}: {label} is down"},
 		{Name: "changes", Table: "slots", Variable: "limit", Unless: `vars.link != "up"`, Window: 10 * time.Minute, Warning: profiles.Level{Threshold: new(500.0)}, Message: "{label} keeps changing"},
-		{Name: "slow", Table: "ports", Variable: "limit", Below: true, Strict: true, Peak: true, Added: true, Message: "{label} runs at {measure} instead of {threshold}"},
+		{Name: "slow", Table: "ports", Variable: "limit", Below: true, Strict: true, Peak: true, Message: "{label} runs at {measure} instead of {threshold}"},
 		{
 			Name: "expiry", Variable: "certificate_not_after", Where: "value != null", Measure: "(value - now).getHours() / 24", Unit: "days", Below: true,
 			Warning: profiles.Level{Threshold: new(14.0)}, Critical: profiles.Level{Threshold: new(3.0)}, Message: "{measure} days left",

@@ -19,6 +19,7 @@ test('assign a file to a site, see it drift, sync it, and prune it', async ({ ne
     File: 'contexts:\n  /assigned: {kind: folder, label: From headquarters, tags: {ring: one}}',
   });
   await page.screenshot({ path: join(outputDir, 'add.png') });
+  await page.getByRole('dialog').getByLabel('Staged', { exact: true }).selectOption('false');
   await submit(page, 'Add assignment');
   await closeAdded(page);
   const berlin = page.getByRole('row').filter({ hasText: BERLIN });
