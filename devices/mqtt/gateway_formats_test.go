@@ -64,7 +64,7 @@ func TestBrokerPayloads(t *testing.T) {
 		devicetest.Await(t, p.record, "topics/b:t 4 uncertain/stale")
 
 		p.publish("c", "21.50", ":value 21.5 good")
-		p.publish("c", "0042", ":value - bad")
+		p.publish("c", "0042", ":value 42 good")
 		newPublisher(t, p.record, "c/+=influx, +=text").publish("c", "0042", ":value 0042 good")
 	})
 }

@@ -10,20 +10,15 @@ import (
 	"banyan/internal/porttest"
 )
 
-// TestBrokerDuringAnUpgrade moves the leadership between versions. Sessions survive between upgraded
-// members. What was stored before a member of 0.3.0 has led is out of date, and is not served.
+// TestBrokerDuringAnUpgrade moves the leadership between versions. Sessions survive that.
 func TestBrokerDuringAnUpgrade(t *testing.T) {
 	needs.Time(t)
 	release, current := versions(t)
-	if !release.has(t, "cluster") {
-		t.Log("this release has no clusters, so there is none to upgrade")
+	if !release.isPrevious(t, current) {
+		t.Log("only members of the release before work with this one")
 		return
 	}
 	c := newCluster(t, release)
-	if !strings.Contains(c.cli("kinds"), "mqtt-broker") {
-		t.Log("this release has no broker")
-		return
-	}
 	port, token := porttest.ReservePort(t), c.cli("tokens", "add", "mqtt")
 	c.cli("create", "/devices/broker", "mqtt-broker", "listen=127.0.0.1:"+port)
 	mosquitto := func(program, arguments string) (out []byte) {
@@ -60,10 +55,5 @@ func TestBrokerDuringAnUpgrade(t *testing.T) {
 	mosquitto("pub", "-t valve -m closed -r")
 	c.lead(c.members[1])
 	mosquitto("pub", "-t meter -m new -r")
-	if !release.predates040(t) {
-		expectFirst("late", "queued")
-		return
-	}
-	expectFirst("late", "new")
-	c.await("older release may have led", "events", "--name", "messages_dropped", "--json")
+	expectFirst("late", "queued")
 }

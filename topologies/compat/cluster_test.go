@@ -30,11 +30,12 @@ import (
 func TestRollingUpgrade(t *testing.T) {
 	needs.Time(t)
 	release, current := versions(t)
-	if !release.has(t, "cluster") {
-		t.Log("this release has no clusters, so there is none to upgrade")
+	if !release.isPrevious(t, current) {
+		t.Log("only members of the release before work with this one")
 		return
 	}
 	c := newCluster(t, release)
+	c.cli("create", "/maintenance/nightly", "maintenance", "paths=/devices/none", "at=02:00", "duration=1h")
 	c.cli("create", "/queues/jobs", "queue")
 	c.cli("create", "/devices/syslog", "syslog", "udp="+porttest.ReserveUDP(t)) // a newer leader writes heartbeats for it
 	c.cli("create", pump, "simulator", "poll_interval=200ms")
@@ -44,8 +45,8 @@ func TestRollingUpgrade(t *testing.T) {
 	for i, m := range c.members {
 		load.advance()
 		recorded = append(recorded, c.nextSample())
-		if slices.ContainsFunc(c.members, func(m *member) bool { return c.hasSegmentedHistory(m.name) }) {
-			t.Errorf("history has a newer format before %s is upgraded", m.name)
+		if settings := c.cli("export", "/maintenance"); strings.Contains(settings, "timezone") {
+			t.Errorf("settings are migrated before %s is upgraded:\n%s", m.name, settings)
 		}
 		c.stopMember(m)
 		c.startMember(m, current)
@@ -68,22 +69,49 @@ func TestRollingUpgrade(t *testing.T) {
 			c.await(regexp.QuoteMeta(sample), "history", pump+":polls", "--json")
 		}
 	}
-	if release.has(t, "checks") && release.predates040(t) { // stored only now, since the release could not have led with it
-		c.await(`^false `, "get", "/checks:notify_new")
-	}
+	c.await(`(?s)from: .*timezone: UTC`, "export", "/maintenance")
 	c.cli("audit", "verify")
 	for _, m := range c.members {
+		for _, name := range []string{"cluster/diverged.json", "replaced", "cluster/replaced"} {
+			if _, err := os.Stat(c.file(m.name + "/" + name)); err == nil {
+				t.Errorf("member %s was found to differ from the others: it has %s", m.name, name)
+			}
+		}
+	}
+}
+
+// TestClusterSkipsReleases stops all members of an older release, and starts them with this one.
+func TestClusterSkipsReleases(t *testing.T) {
+	needs.Time(t)
+	release, current := versions(t)
+	if !release.has(t, "cluster") || release.isPrevious(t, current) {
+		return
+	}
+	c := newCluster(t, release)
+	c.cli("create", pump, "simulator", "poll_interval=200ms", "seed=4711")
+	recorded := c.nextSample()
+	for _, m := range slices.Backward(c.members) {
+		c.stopMember(m)
+	}
+	for _, m := range c.members {
+		c.startMember(m, current)
+	}
+	c.version = current
+	eventually(t, func() error { // the upgrade may have ended the session
+		_, err := current.run(c.home, c.password+"\n", "login", c.api, "--ca", c.file("data/ca.pem"), "--name", "admin")
+		return err
+	})
+	c.await("", "set", pump+":step", "3")
+	for _, m := range c.members {
+		c.lead(m)
+		c.await(`^4711 +good`, "get", pump+":seed")
+		c.await(regexp.QuoteMeta(recorded), "history", pump+":polls", "--json")
 		eventually(t, func() error {
 			if !c.hasSegmentedHistory(m.name) {
 				return fmt.Errorf("the history of %s has the old format", m.name)
 			}
 			return nil
 		})
-		for _, name := range []string{"cluster/diverged.json", "replaced", "cluster/replaced"} {
-			if _, err := os.Stat(c.file(m.name + "/" + name)); err == nil {
-				t.Errorf("member %s was found to differ from the others: it has %s", m.name, name)
-			}
-		}
 	}
 }
 

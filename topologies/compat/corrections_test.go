@@ -66,12 +66,12 @@ func TestUpgradeJoinsThePastOfAChangedType(t *testing.T) {
 	n.await(`(?s) 1\.5 +good.* 2\.25 +good`, "history", "/devices/m:energy", "--since", "2h")
 }
 
-// TestUpgradeKeepsTheRuleForOneTime sends several weights for one second, each in its own message,
-// before and after an upgrade. Releases up to 0.3.0 stored them all, and 0.4.0 the last.
-func TestUpgradeKeepsTheRuleForOneTime(t *testing.T) {
+// TestUpgradeKeepsReadingsOfOneTime sends several weights for one second, each in its own message. Releases
+// up to 0.3.0 stored them all, and their nodes go on doing so.
+func TestUpgradeKeepsReadingsOfOneTime(t *testing.T) {
 	needs.Time(t)
 	release, current := versions(t)
-	if !release.revisesHistory(t) {
+	if !release.revisesHistory(t) || !release.predates040(t) {
 		return
 	}
 	n := newNode(t, release, "site")
@@ -82,22 +82,13 @@ func TestUpgradeKeepsTheRuleForOneTime(t *testing.T) {
 		n.cli("create", scale, "push", "profile=scale")
 	}
 
-	corrects := !release.predates040(t)
 	send := func(tens int, at time.Time) {
 		t.Helper()
 		for _, scale := range scales {
 			for weight := 10*tens + 1; weight <= 10*tens+3; weight++ {
 				n.await("", "call", scale+":push", fmt.Sprintf(`payload={"ts":%d,"v":%d}`, at.Unix(), weight))
 			}
-			history := []string{"history", scale + ":weight", "--since", "3h"}
-			if !corrects {
-				n.await(fmt.Sprintf(`(?s) %[1]d1 +good.* %[1]d2 +good.* %[1]d3 +good`, tens), history...)
-				continue
-			}
-			n.await(fmt.Sprintf(` %d3 +good`, tens), history...)
-			if past := n.cli(history...); strings.Contains(past, fmt.Sprintf(" %d1 ", tens)) {
-				t.Errorf("%s has kept a corrected weight of %s:\n%s", n.version.name, scale, past)
-			}
+			n.await(fmt.Sprintf(`(?s) %[1]d1 +good.* %[1]d2 +good.* %[1]d3 +good`, tens), "history", scale+":weight", "--since", "3h")
 		}
 	}
 	send(1, time.Now().Add(-time.Minute))
@@ -111,10 +102,8 @@ func TestUpgradeKeepsTheRuleForOneTime(t *testing.T) {
 	n.start(current) // the release's traces are gone by now
 	send(4, hourAgo.Add(time.Minute))
 
-	sum, err := current.command(t.Context(), n.home, "query", "sum(sum_over_time(weight[3h]))", "--json").CombinedOutput()
-	if err != nil || strings.Contains(string(sum), "same_time=replace") == corrects {
-		t.Errorf("the sum is %s, %v", sum, err)
-	}
+	n.await(`^keep `, "get", "/history/own:same_time")
+	n.await(`^keep `, "get", "/history/zz-same-time:same_time")
 
 	n.importSample(scales[0]+":weight", hourAgo.Add(-time.Hour), 51)
 	n.importSample(scales[0]+":weight", hourAgo.Add(-time.Hour), 52, "--replace")

@@ -116,10 +116,11 @@ func (s snapshot) requireAt(n *node, clients ...version) {
 				}
 			}
 		}
-		// The exported settings differ from the node's only if something was lost or changed.
-		if out, err := client.run(n.home, s.settings+"\n", "diff", "-"); err != nil {
-			n.t.Fatalf("the settings differ: %v\n%s", err, out)
-		}
+	}
+
+	// The exported settings differ from the node's only if something was lost or changed.
+	if out, err := n.version.run(n.home, s.settings+"\n", "diff", "-"); err != nil {
+		n.t.Fatalf("the settings differ: %v\n%s", err, out)
 	}
 }
 

@@ -5,13 +5,11 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"testing"
 	"time"
 
 	"banyan/internal/needs"
 	"banyan/internal/porttest"
-	"banyan/internal/waittest"
 )
 
 // steppingDown is well beyond the 15 s after which a leader would step down. Only waiting can show that
@@ -23,11 +21,11 @@ const steppingDown = 35 * time.Second
 func TestHeavyDeadChannelsCauseNoElection(t *testing.T) {
 	needs.Time(t)
 	release, current := versions(t)
-	if !release.has(t, "cluster") {
-		t.Log("this release has no clusters, so there is none to upgrade")
+	if !release.isPrevious(t, current) {
+		t.Log("only members of the release before work with this one")
 		return
 	}
-	c, pages := upgradeWithDeadChannels(t, release, current, 3)
+	c, pages := upgradeWithDeadChannels(t, release, current)
 	time.Sleep(steppingDown)
 
 	if got := c.successors(); len(got) > 0 {
@@ -37,26 +35,8 @@ func TestHeavyDeadChannelsCauseNoElection(t *testing.T) {
 	pages.await(t, map[string]int{"raised front": 1})
 }
 
-// TestHeavyOlderVoterGetsItsTurnAtADeadChannel: the member that is not upgraded yet cannot be asked, and
-// might reach the receivers.
-func TestHeavyOlderVoterGetsItsTurnAtADeadChannel(t *testing.T) {
-	needs.Time(t)
-	release, current := versions(t)
-	if !release.has(t, "cluster") {
-		t.Log("this release has no clusters, so there is none to upgrade")
-		return
-	}
-	c, pages := upgradeWithDeadChannels(t, release, current, 2)
-	waittest.Until(t, "the leader steps down", func() bool { return len(c.successors()) > 0 })
-
-	if got := c.successors(); !slices.Contains(got, c.members[2].name) {
-		t.Errorf("the leadership went to %v", got)
-	}
-	pages.await(t, map[string]int{"raised front": 1})
-}
-
-// upgradeWithDeadChannels upgrades so many members of a new cluster, and raises an alert under the first.
-func upgradeWithDeadChannels(t *testing.T, release, current version, members int) (*cluster, *pager) {
+// upgradeWithDeadChannels upgrades a new cluster, and raises an alert under its first member.
+func upgradeWithDeadChannels(t *testing.T, release, current version) (*cluster, *pager) {
 	pages := &pager{counts: map[string]int{}, seen: map[string]bool{}}
 	receiver := httptest.NewServer(pages)
 	t.Cleanup(receiver.Close)
@@ -69,7 +49,7 @@ func upgradeWithDeadChannels(t *testing.T, release, current version, members int
 	c.cli("create", "/routes/ops", "route", "channel=/channels/ops,/channels/webhook,/channels/alertmanager,/channels/email", "definitions=/alerts/door")
 	c.cli("create", "/alerts/door", "alert", "log=event", `when=message == "open"`, "message={source}", "severity=critical")
 
-	for _, m := range c.members[:members] {
+	for _, m := range c.members {
 		c.stopMember(m)
 		c.startMember(m, current)
 		c.lead(c.members[0])

@@ -79,7 +79,7 @@ func (net *network) addSendersAndRoutes() {
 	site.cli("create", "/channels/local", "webhook", "url="+server.URL+"/local")
 	site.cli(append([]string{"create", "/routes/local", "route", "channel=/channels/local"}, quick...)...)
 
-	// A route by someone who has left goes on in 0.3.0, and has stopped in 0.4.0.
+	// A route by someone who has left stays stopped.
 	hq.cli("create", "/channels/old", "webhook", "url="+server.URL+"/old")
 	hq.login("leaver", hq.cli("users", "add", "leaver", "--right", "administer", "--pattern", "/**"), "--name", "leaver")
 	hq.cli(append([]string{"--profile", "leaver", "create", "/routes/old", "route", "channel=/channels/old"}, quick...)...)
@@ -87,8 +87,8 @@ func (net *network) addSendersAndRoutes() {
 	hq.cli("--profile", "default", "remove", "/users/leaver")
 }
 
-// exercise sends the readings and causes the faults of one round.
-func (net *network) exercise(round string) effects {
+// exercise sends the readings and causes the faults of one round. It returns what each receiver was sent.
+func (net *network) exercise(round string) map[string]string {
 	sender := net.site.newSender()
 	began := time.Now().Truncate(time.Second).Add(time.Second)
 	time.Sleep(time.Until(began))
@@ -99,7 +99,6 @@ func (net *network) exercise(round string) effects {
 		sender.push(counter, count)
 	}
 
-	// From its third occurrence, 0.4.0 tells chats only that an alert is flapping.
 	boiler, door := "boiler-"+round, "door-"+round
 	for i, temperature := range []int{90, 20, 90, 20, 90, 20, 90, 20} {
 		sender.push("/devices/"+boiler, fmt.Sprintf(`{"temperature":%d}`, temperature))
@@ -113,10 +112,9 @@ func (net *network) exercise(round string) effects {
 		net.awaitPages("old", door, 1)
 	}
 
-	found := effects{
-		"weights": fmt.Sprint(net.valuesSince(began, scale+":weight", "5")),
-		"counts":  fmt.Sprint(net.valuesSince(began, counter+"/values:value", "13")),
-	}
+	net.valuesSince(began, scale+":weight", "5")
+	net.valuesSince(began, counter+"/values:value", "13")
+	found := map[string]string{}
 	for _, receiver := range []string{"hook", "chat", "local", "old"} {
 		found[receiver+" boiler"] = fmt.Sprint(net.receivers.count(receiver, boiler))
 		found[receiver+" door"] = fmt.Sprint(net.receivers.count(receiver, door))
@@ -156,7 +154,7 @@ func (n *node) newSender() sender {
 
 func (s sender) push(device, body string) {
 	s.t.Helper()
-	// A number that 0.4.0 takes for an identifier is refused, and is then missing from the effects.
+	// A number that the release takes for an identifier is refused.
 	if status := s.post(s.to, "/v1/push?path="+device, "", body); status != http.StatusNoContent && status != http.StatusBadRequest {
 		s.t.Fatalf("pushing %s to %s: status %d", body, device, status)
 	}

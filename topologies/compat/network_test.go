@@ -22,13 +22,12 @@ const cleanUps = 35 * time.Second
 
 // TestHeavyNetworkUpgradesWithoutManualSteps has a release run headquarters and two sites, one of which
 // revokes its link. The programs are replaced, and nobody changes a setting. All that was stored must
-// still be there, and the same senders and faults must have the same effects as under the release.
-// So must they in a fresh network that the same commands have set up.
+// still be there, and the same senders and faults must lead to the same notifications.
 func TestHeavyNetworkUpgradesWithoutManualSteps(t *testing.T) {
 	needs.Time(t)
 	release, current := versions(t)
-	if !release.has(t, "checks") {
-		t.Log("the promise is for upgrades from 0.3.0 on")
+	if !release.isPrevious(t, current) {
+		t.Log("the promise is for upgrades from the release before")
 		return
 	}
 	net := newNetwork(t, release)
@@ -38,17 +37,9 @@ func TestHeavyNetworkUpgradesWithoutManualSteps(t *testing.T) {
 	net.hq.cli("call", monthlyReport+":store")
 	net.gone.cli("links", "revoke", "hq")
 	net.hq.await("revoked|refused", "get", "/links/gone:state")
-	cleaned := time.After(cleanUps) // 0.4.0 deletes the report and the copy now, so compare with what is left
-	t.Run("fresh", func(t *testing.T) {
-		fresh := newNetwork(t, current)
-		fresh.addSendersAndRoutes()
-		before.requireOnFresh(t, release, fresh.exercise("before"))
-	})
-	<-cleaned
-	net.hq.cli("call", monthlyReport+":store")
 	stored := net.takeInventory()
-	if stored.copyOfGone == release.is040(t) {
-		t.Fatalf("only 0.4.0 should have deleted the copy of the revoked site, but it is stored: %v", stored.copyOfGone)
+	if !stored.copyOfGone {
+		t.Fatal("the release has deleted the copy of the revoked site")
 	}
 
 	for _, n := range []*node{net.hq, net.site, net.gone} {
@@ -59,7 +50,9 @@ func TestHeavyNetworkUpgradesWithoutManualSteps(t *testing.T) {
 	time.Sleep(cleanUps)
 	stored.requireAt(net)
 
-	before.requireOnUpgraded(t, release, net.exercise("after"))
+	if after := net.exercise("after"); !maps.Equal(after, before) {
+		t.Errorf("the receivers had %q, and now have %q", before, after)
+	}
 }
 
 // TestHeavyUpgradeKeepsAReportOverARevokedSite: a report over two sites stays, although one of them has

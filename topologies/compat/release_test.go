@@ -26,6 +26,7 @@ type version struct {
 	name    string
 	source  string // the folder of go.mod
 	program string
+	zone string // of its machine; empty for this one's
 }
 
 // versions returns the release that BANYAN_RELEASE names, and this checkout.
@@ -40,12 +41,12 @@ func versions(t *testing.T) (release, current version) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return releaseIn(dir), version{currentName, root, filepath.Join(root, "bin", "banyan")}
+	return releaseIn(dir), version{name: currentName, source: root, program: filepath.Join(root, "bin", "banyan")}
 }
 
 // releaseIn returns the release that tools/build-release has built into a folder.
 func releaseIn(dir string) version {
-	return version{filepath.Base(dir), filepath.Join(dir, "src"), filepath.Join(dir, "banyan")}
+	return version{name: filepath.Base(dir), source: filepath.Join(dir, "src"), program: filepath.Join(dir, "banyan")}
 }
 
 // run runs the program with home as its working directory and profile folder, and returns its
@@ -68,6 +69,9 @@ func (v version) command(ctx context.Context, home string, args ...string) *exec
 	cmd.Dir = home
 	// A node reports its memory limit as a metric only if it has one.
 	cmd.Env = []string{"HOME=" + home, "BANYAN_CONFIG=" + home, "TMPDIR=" + os.TempDir(), "GOMEMLIMIT=1GiB"}
+	if v.zone != "" {
+		cmd.Env = append(cmd.Env, "TZ="+v.zone)
+	}
 	return cmd
 }
 
@@ -83,9 +87,6 @@ func (v version) has(t *testing.T, command string) bool {
 
 // predates040 reports whether a release is 0.3.0 or an earlier one.
 func (v version) predates040(t *testing.T) bool { return !v.has(t, "incidents") }
-
-// is040 reports whether a release is 0.4.0, whose losses of data later ones do not share.
-func (v version) is040(t *testing.T) bool { return v.minor(t) == 4 }
 
 // minor returns the second number of a release's version, such as 4 for 0.4.0.
 func (v version) minor(t *testing.T) int {
