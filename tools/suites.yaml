@@ -42,6 +42,7 @@ suites:
     parallel: 4
     tests:
       - topologies/compat .*
+      - cmd/banyan TestHeavyExamplesOfTheLastRelease
 
   - name: realdata
     command: make realdata

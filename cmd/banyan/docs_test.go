@@ -62,7 +62,11 @@ func runPage(t *testing.T, page string) bool {
 	if err != nil {
 		t.Fatal(err)
 	}
-	steps := stepsOf(string(source))
+	return runExamples(t, page, string(source))
+}
+
+func runExamples(t *testing.T, page, source string) bool {
+	steps := stepsOf(source)
 	if len(steps) == 0 {
 		return false
 	}

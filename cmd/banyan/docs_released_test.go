@@ -1,0 +1,63 @@
+package main
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"banyan/internal/needs"
+)
+
+// upgradeSteps lists the examples of the last release's manual that differ today. Each replaces a text of a
+// page as the changelog says, which must have the words in logged.
+var upgradeSteps = []struct{ page, old, now, logged string }{}
+
+// TestHeavyExamplesOfTheLastRelease runs the examples of that release's manual with today's program.
+func TestHeavyExamplesOfTheLastRelease(t *testing.T) {
+	needs.Time(t)
+	release := os.Getenv("BANYAN_RELEASE")
+	if release == "" {
+		t.Skip("run by make compat-all")
+	}
+	if release != os.Getenv("BANYAN_PREVIOUS") {
+		return
+	}
+	t.Parallel()
+	changelog, err := os.ReadFile("../../CHANGELOG.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	newest := strings.Split(string(changelog), "\n## ")[1]
+
+	pages := 0
+	err = filepath.WalkDir(filepath.Join(release, "src", "docs"), func(page string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir() && entry.Name() == "networks": // they need that release's topology files
+			return fs.SkipDir
+		case filepath.Ext(page) != ".md":
+			return nil
+		}
+		source, err := os.ReadFile(page)
+		text := string(source)
+		for _, step := range upgradeSteps {
+			if step.page != entry.Name() {
+				continue
+			}
+			if !strings.Contains(text, step.old) || !strings.Contains(newest, step.logged) {
+				t.Errorf("%s lacks %q, or the changelog lacks %q", page, step.old, step.logged)
+			}
+			text = strings.ReplaceAll(text, step.old, step.now)
+		}
+		if runExamples(t, page, text) {
+			pages++
+		}
+		return err
+	})
+	if err != nil || pages == 0 {
+		t.Fatalf("%d pages have examples: %v", pages, err)
+	}
+}
