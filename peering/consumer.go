@@ -272,7 +272,6 @@ func (c *Consumer) begin(w *linkv1.Welcome) error {
 	if !m.cfg.FixedName {
 		m.cfg.Peer.Name = w.GetName()
 	}
-	m.remoteHops.setUpgraded(Upgraded{From: w.GetUpgradedFrom(), At: model.Time(w.GetUpgradedAt())})
 	c.welcomed = true
 	c.peerName = m.cfg.Peer.Name
 	c.heartbeats.negotiateInterval(w.GetBeatMilliseconds())

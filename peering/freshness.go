@@ -22,14 +22,6 @@ type HopFreshness struct {
 	Skew     time.Duration // how far the clock of From is ahead of the clock of To
 	Lanes    []LaneLag     // only lanes that are behind
 	Interval time.Duration // minimum time between samples; 0 live, negative never
-	Upgraded Upgraded      // of From
-}
-
-// Upgraded describes a node's recent upgrade. It is sent to the tiers above, because their alerts
-// may start firing on data that the new version adds. The zero value means no recent upgrade.
-type Upgraded struct {
-	From uint32     // the release that it ran before; this package only passes the number on
-	At   model.Time // by that node's clock
 }
 
 // LaneLag is how long announced data in a lane has been outstanding.
@@ -56,8 +48,6 @@ type remoteHops struct {
 	hops       []HopFreshness // paths are in this node's tree
 	reportedAt model.Time     // time of the report, by the provider's clock
 	clock      model.Time     // the provider's clock at its newest heartbeat
-
-	upgraded Upgraded // of the provider itself
 }
 
 // set stores a provider's report. Entries about this node's own links are dropped: this node knows
@@ -82,18 +72,6 @@ func (b *remoteHops) set(mount model.Path, self model.NodeID, wire *linkv1.Fresh
 	b.reportedAt = model.Time(wire.GetClock())
 	b.clock = model.Time(wire.GetClock())
 	return nil
-}
-
-func (b *remoteHops) setUpgraded(u Upgraded) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.upgraded = u
-}
-
-func (b *remoteHops) providerUpgraded() Upgraded {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.upgraded
 }
 
 // beat records the provider's clock from a heartbeat.
@@ -149,7 +127,7 @@ func (l *link) freshness(wanted func(model.Path) bool) (hops []HopFreshness) {
 		if wanted(mount) {
 			hop := HopFreshness{
 				Path: mount, From: tree.Hop{Node: l.cfg.Peer, Name: l.status.PeerName}, To: l.hub.cfg.Self, State: s.State, Since: s.Since, AsOf: s.AsOf,
-				Lag: s.Lag, Skew: s.Skew, Lanes: s.Lanes, Interval: s.Interval, Upgraded: f.mount.Mirror.remoteHops.providerUpgraded(),
+				Lag: s.Lag, Skew: s.Skew, Lanes: s.Lanes, Interval: s.Interval,
 			}
 			if hop.From.Name == "" {
 				hop.From.Name = l.cfg.Name
@@ -215,7 +193,6 @@ func readHop(mount model.Path, w *linkv1.HopFreshness) (HopFreshness, error) {
 	h := HopFreshness{
 		Path: path, From: ends[0], To: ends[1], State: State(cleanWord(w.GetState())), Since: model.Time(w.GetSince()), AsOf: model.Time(w.GetAsOf()),
 		Lag: time.Duration(w.GetLagNanoseconds()), Skew: time.Duration(w.GetSkewNanoseconds()), Interval: time.Duration(w.GetIntervalNanoseconds()),
-		Upgraded: Upgraded{From: w.GetUpgradedFrom(), At: model.Time(w.GetUpgradedAt())},
 	}
 	if len(w.GetLanes()) > maxLanes {
 		return HopFreshness{}, model.Errorf(model.KindExhausted, "the provider reports %d lanes for one hop", len(w.GetLanes()))
@@ -237,7 +214,7 @@ func hopFrame(h *HopFreshness, path model.Path) *linkv1.HopFreshness {
 	w := &linkv1.HopFreshness{
 		Path: path.String(), From: &linkv1.Hop{Node: h.From.Node[:], Name: h.From.Name}, To: &linkv1.Hop{Node: h.To.Node[:], Name: h.To.Name},
 		State: string(h.State), Since: int64(h.Since), AsOf: int64(h.AsOf), LagNanoseconds: int64(h.Lag), SkewNanoseconds: int64(h.Skew),
-		IntervalNanoseconds: int64(h.Interval), UpgradedFrom: h.Upgraded.From, UpgradedAt: int64(h.Upgraded.At),
+		IntervalNanoseconds: int64(h.Interval),
 	}
 	for _, lane := range h.Lanes {
 		w.Lanes = append(w.Lanes, &linkv1.LaneLag{Kind: lane.Kind, BehindNanoseconds: int64(lane.Behind)})

@@ -87,9 +87,6 @@ func (h *HopFreshness) matchesReport(reported *HopFreshness, elapsed model.Time,
 	if reported.advances() {
 		expected += elapsed
 	}
-	if h.Upgraded != reported.Upgraded {
-		return false
-	}
 	sameHop := h.Path == reported.Path && h.From == reported.From && h.To == reported.To
 	sameState := h.State == reported.State && h.Since == reported.Since && h.Interval == reported.Interval
 	if !sameHop || !sameState {

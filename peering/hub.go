@@ -53,8 +53,6 @@ type HubConfig struct {
 	// Outdated reports whether a peer's release is too old for this node to work fully with it. Such a
 	// peer stays linked, but is sent no request or search of a restricted caller. It is optional.
 	Outdated func(release string) bool
-	// Upgraded is sent to consumers, which pass it on with the freshness of their mounts.
-	Upgraded Upgraded
 	// Inspect can add to this node's report on a link before it is sent to the peer.
 	Inspect func(link string, report *linkv1.InspectResponse)
 	// Execute runs a request from the consumer of the named link.

@@ -33,8 +33,6 @@ type ProviderConfig struct {
 	Notice func() Notice
 	// Mute is as in HubConfig.
 	Mute func() []MuteNode
-	// Upgraded is as in HubConfig.
-	Upgraded Upgraded
 }
 
 // Provider is the state machine of the provider's end of one session. Receive and Tick are its

@@ -464,6 +464,6 @@ func (l *link) providerConfig(view *follow.View) ProviderConfig {
 	return ProviderConfig{
 		Tree: h.cfg.Tree, View: view, Node: h.cfg.Self.Node, Name: h.cfg.Self.Name, Epoch: h.cfg.Epoch, Chain: h.cfg.Chain, Beat: l.beat(), Clock: h.clock,
 		Fresh:  func() []HopFreshness { return h.Freshness(func(model.Path) bool { return true }) },
-		Notice: func() Notice { return h.noticeOf(l.cfg.Name) }, Mute: h.cfg.Mute, Upgraded: h.cfg.Upgraded,
+		Notice: func() Notice { return h.noticeOf(l.cfg.Name) }, Mute: h.cfg.Mute,
 	}
 }

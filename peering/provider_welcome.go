@@ -62,7 +62,6 @@ func (p *Provider) welcome(hello *linkv1.Hello, now model.Time) error {
 		p.bindings = int(hello.GetBindings())
 	}
 	p.queue = append(p.queue, &linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Welcome{Welcome: &linkv1.Welcome{
-		UpgradedFrom: p.cfg.Upgraded.From, UpgradedAt: int64(p.cfg.Upgraded.At),
 		Version: protocolVersion, Node: p.cfg.Node[:], Name: p.cfg.Name, Epoch: proto.FromEpoch(p.cfg.Epoch),
 		View: p.cfg.View.ID, Chain: proto.FromChain(p.cfg.Chain), From: p.from, Resume: resume,
 		Bindings: uint32(p.bindings), BeatMilliseconds: uint32(p.heartbeats.interval / time.Millisecond),

@@ -31,6 +31,11 @@ type Options struct {
 	WriteOnlySecrets bool
 	// SkipWithoutKind ignores an entry that has no kind if its context is missing, instead of refusing it.
 	SkipWithoutKind bool
+	// ForOtherNode means that the state's kinds stand in for those of a node that may have other defaults.
+	// That is assumed for any context below a mount.
+	ForOtherNode bool
+	// Migrations returns what has become of a kind's settings since the file was written. It may be nil.
+	Migrations func(kind string) []Migration
 }
 
 // Op is the type of an edit.
@@ -262,7 +267,8 @@ func (p *planner) unknownSetting(existing *Context, kind *Kind, given field) {
 // defaults.
 func (p *planner) settings(w *desiredContext, existing *Context, kind *Kind, e *Edit) {
 	given := map[string]field{}
-	for _, s := range w.settings {
+	fields, pins := p.migrate(w, kind, existing == nil)
+	for _, s := range fields {
 		if kind.setting(s.name) == nil && !p.omitsOptional(w, s) {
 			p.unknownSetting(existing, kind, s)
 		}
@@ -281,7 +287,7 @@ func (p *planner) settings(w *desiredContext, existing *Context, kind *Kind, e *
 			}
 			continue
 		}
-		v := model.Value{}
+		v := pins[name]
 		if isGiven {
 			var ok bool
 			if v, ok = (valueParser{p.File, w.instance}).value(what.value, s); !ok {
@@ -293,6 +299,11 @@ func (p *planner) settings(w *desiredContext, existing *Context, kind *Kind, e *
 			continue // an exported file lacks it, and the caller could not set it again
 		} else if kind.Name == kindUser && (name == "quiet_hours" || name == "timezone") {
 			continue // users set these themselves
+		}
+
+		mayHaveOtherDefault := existing == nil && (e.Owner != "" || p.options.ForOtherNode)
+		if mayHaveOtherDefault && !v.IsNone() && v.Equal(s.Default) {
+			e.Settings = append(e.Settings, model.Argument{Name: name, Value: v})
 		}
 		p.compare(existing, s, v, e)
 	}

@@ -11,7 +11,7 @@ import (
 func TestUndoOfAnEarlierChangeKeepsItsSchedule(t *testing.T) {
 	set := func(name string, before, after model.Value) item { return itemOf(field{Name: name}, before, after) }
 	none, berlin, two := model.Value{}, model.String("Europe/Berlin"), model.String("02:00")
-	today := migration.Revision(&model.Schema{})
+	today := migration.Latest()
 	for _, c := range []struct {
 		entry entry
 		want  string // the old values

@@ -85,7 +85,7 @@ type step struct {
 	// Needs names a setting without which the pinned one has no effect.
 	Needs string
 	// Universal means that every context had Pin as its default, whichever release created it. The pin
-	// then also applies where no schema is stored, as in the log of changes.
+	// then also applies where no schema is stored, in assignments and the log of changes.
 	Universal bool
 }
 

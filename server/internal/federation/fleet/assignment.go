@@ -12,6 +12,7 @@ import (
 	"banyan/internal/invalid"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/migration"
 	"banyan/server/internal/core/runas"
 	"banyan/server/internal/federation/storedprofiles"
 	"banyan/settings"
@@ -32,6 +33,7 @@ const (
 	settingStaged   = "staged"
 
 	settingResetOmitted = "reset_omitted"
+	settingFileRevision = "file_revision"
 
 	functionStatus    = "status"
 	functionSync      = "sync"
@@ -63,6 +65,7 @@ var schema = model.Schema{
 	}, runas.Settings, []model.Setting{
 		setting(settingStaged, model.TypeBool, model.Value{}, "Whether a change goes to three sites first, and to the rest in rings once those have passed a trial. If unset, it does when it affects more than three sites."),
 		setting(settingResetOmitted, model.TypeBool, model.Bool(false), "Whether all settings that the file omits return to their defaults, also in contexts that the assignment did not create."),
+		setting(settingFileRevision, model.TypeInt64, model.Int64(0), "Written by the node: which defaults file was written for. Contexts that it creates keep their time zones and paths after an upgrade."),
 	}),
 	Variables: []model.Variable{
 		{Name: "matched", Type: model.TypeInt64, Description: "How many sites it is assigned to."},
@@ -107,6 +110,7 @@ type assignment struct {
 	path             model.Path
 	enforce, enabled bool
 	resetOmitted     bool
+	fileRevision     int         // a migration.Revision
 	staged           model.Value // no value leaves it to isStaged
 	renewed          string      // when its secrets were set; empty without any
 	author           *runas.Author
@@ -136,6 +140,7 @@ func newAssignment(t controller.View, d *access.Decider, path model.Path, get fu
 	a := &assignment{path: path, enforce: get(settingEnforce).Bool(), enabled: get(settingEnabled).Bool()}
 	a.staged = get(settingStaged)
 	a.resetOmitted = get(settingResetOmitted).Bool()
+	a.fileRevision = int(get(settingFileRevision).Int64())
 	a.renewed = renewedIn(get)
 	var err error
 	if a.Selection, err = NewSelection(get(settingSites).Text(), get(settingTags).Text()); err != nil {
@@ -239,6 +244,7 @@ type assignments struct {
 // Check refuses an assignment that could not be applied anywhere, and records the author.
 func (c assignments) Check(ctx context.Context, p *controller.Proposal) error {
 	_, renewed := p.Given(settingRenewed)
+	_, revised := p.Given(settingFileRevision)
 	onlySetsEnabled := p.At != nil && len(p.Settings) == 1 && p.Settings[0].Name == settingEnabled
 	switch {
 	case p.Op == controller.OpRemove:
@@ -249,6 +255,8 @@ func (c assignments) Check(ctx context.Context, p *controller.Proposal) error {
 		return model.Errorf(model.KindExhausted, "a node has at most %d assignments", maxAssignments)
 	case renewed:
 		return invalid.Setting(settingRenewed, "leave it out", "this setting is written by the node")
+	case revised:
+		return invalid.Setting(settingFileRevision, "leave it out", "this setting is written by the node")
 	case onlySetsEnabled && !p.After(settingEnabled).Bool():
 		return nil // anybody who may configure it can stop it
 	}
@@ -275,6 +283,10 @@ func (c assignments) Check(ctx context.Context, p *controller.Proposal) error {
 			return err
 		}
 	}
+	sameFile := p.At != nil && p.At.SettingNamed(settingFile).Equal(p.After(settingFile))
+	if !sameFile && c.fleet.cfg.Releases.CanStore(kindAssignment, settingFileRevision) {
+		p.Settings = append(p.Settings, model.Argument{Name: settingFileRevision, Value: model.Int64(int64(migration.Latest()))})
+	}
 	a, err := newAssignment(p.Tree, p.Rights, p.Path, p.After, secrets.Text())
 	if err != nil {
 		return err
@@ -286,7 +298,6 @@ func (c assignments) Check(ctx context.Context, p *controller.Proposal) error {
 	if p.At != nil {
 		a.id = p.At.ID
 	}
-	sameFile := p.At != nil && p.At.SettingNamed(settingFile).Equal(p.After(settingFile))
 	if sameFile || p.StandsIn {
 		return nil
 	}

@@ -94,7 +94,7 @@ func (f *Fleet) Module() controller.Module {
 }
 
 func implied(c *tree.Context, setting string) bool {
-	return runas.Implied(c, setting) || setting == settingRenewed
+	return runas.Implied(c, setting) || setting == settingRenewed || setting == settingFileRevision
 }
 
 func (f *Fleet) sees(who access.Principal, c *tree.Context, sort model.EntrySort, name string) bool {

@@ -9,4 +9,5 @@ var form = model.Form{
 	{Setting: "staged", Basic: true, Choices: []string{"true", "false"}},
 	{Setting: "secrets", Syntax: model.SyntaxLines, Example: "community: s3cret"},
 	{Setting: "renewed", Internal: true},
+	{Setting: "file_revision", Internal: true},
 }

@@ -9,6 +9,7 @@ import (
 	"banyan/model"
 	"banyan/proto"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/migration"
 	"banyan/server/internal/core/router"
 	"banyan/settings"
 	"banyan/tree"
@@ -88,6 +89,8 @@ func (a *assignment) plan(file *source, state *settings.State, options settings.
 		return nil, err
 	}
 	options.WriteOnlySecrets = true
+	options.ForOtherNode = true
+	options.Migrations = func(kind string) []settings.Migration { return migration.Since(a.fileRevision, kind) }
 	options.Secret = func(name string) (string, bool) {
 		value, known := a.secrets[name]
 		return value, known
