@@ -1039,8 +1039,7 @@ type Welcome struct {
 	Resume           Resume                 `protobuf:"varint,8,opt,name=resume,proto3,enum=banyan.link.v1.Resume" json:"resume,omitempty"`
 	Bindings         uint32                 `protobuf:"varint,9,opt,name=bindings,proto3" json:"bindings,omitempty"`                                          // the number of bindings from an earlier session that are still valid
 	BeatMilliseconds uint32                 `protobuf:"varint,10,opt,name=beat_milliseconds,json=beatMilliseconds,proto3" json:"beat_milliseconds,omitempty"` // the heartbeat interval in both directions: the longer of the two requested
-	// The release that it ran before a recent upgrade, as major * 1,000,000 + minor * 1,000 + patch, and the
-	// time of that upgrade by its clock. Both are 0 if there was none. They are unknown to 0.5.0.
+	// Only 0.6.0 sends these two, and no other release reads them.
 	UpgradedFrom  uint32 `protobuf:"varint,11,opt,name=upgraded_from,json=upgradedFrom,proto3" json:"upgraded_from,omitempty"`
 	UpgradedAt    int64  `protobuf:"fixed64,12,opt,name=upgraded_at,json=upgradedAt,proto3" json:"upgraded_at,omitempty"`
 	unknownFields protoimpl.UnknownFields
