@@ -7,8 +7,7 @@ import (
 	"banyan/proto/apiv1/apiv1connect"
 )
 
-// fakeEvents is an event service that drops noise. For /old it answers like a node that does not
-// report counts.
+// fakeEvents is an event service that drops noise.
 type fakeEvents struct {
 	apiv1connect.UnimplementedEventServiceHandler
 }
@@ -20,9 +19,6 @@ func (fakeEvents) Append(_ context.Context, q *apiv1.AppendRequest) (*apiv1.Appe
 			answer.Position = "1-0000000000000002@7"
 			answer.Kept++
 		}
-	}
-	if q.GetPath() == "/old" {
-		answer.Kept = 0
 	}
 	return answer, nil
 }
