@@ -12,7 +12,6 @@ import (
 
 // inFleet runs f with sites that accept assignments, and have each created /devices/web themselves.
 func inFleet(t *testing.T, count int, f func(*stagedFleet)) {
-	needs.Time(t)
 	t.Parallel()
 	server := newGuardedServer(t)
 	topology, sites := stagedTopology("{}", count)
@@ -43,6 +42,7 @@ func (f *stagedFleet) statusOf(name string) string {
 }
 
 func TestAssignmentChangesOnlyWhatItNames(t *testing.T) {
+	needs.Time(t)
 	inFleet(t, 2, func(f *stagedFleet) {
 		f.tag("s00", "/devices/web", "own")
 		f.create("hq", "/fleet/base", "fleet-assignment", "sites=/sites/*", "enforce=true", "secrets=web: new",
@@ -51,7 +51,7 @@ func TestAssignmentChangesOnlyWhatItNames(t *testing.T) {
 		f.expectSites(2, "max_redirects", "1")
 		f.expectSites(2, "body_contains", "n")
 		f.same("the address", f.get("s01", "/devices/web:url"), f.url+"/ok/s01")
-		f.contains("the tags", f.expectHTTP(200, "s00", "GET /contexts/devices/web", ""), `"own"`, `"tier"`)
+		f.contains("the tags", f.expectHTTP(200, "s00", "GET /api/v1/contexts/devices/web", ""), `"own"`, `"tier"`)
 
 		// What it does not name is no drift, and can be undone.
 		f.set("s00", "/devices/web:max_redirects", "2")
@@ -84,6 +84,7 @@ func TestAssignmentChangesOnlyWhatItNames(t *testing.T) {
 }
 
 func TestAssignmentsConflictOnlyOverASetting(t *testing.T) {
+	needs.Time(t)
 	inFleet(t, 1, func(f *stagedFleet) {
 		assign := func(name, entry string, more ...string) {
 			f.create("hq", "/fleet/"+name, "fleet-assignment", append(more, "sites=/sites/*", "enforce=true", "file=contexts: {/devices/pump: "+entry+"}")...)
@@ -107,6 +108,7 @@ func TestAssignmentsConflictOnlyOverASetting(t *testing.T) {
 }
 
 func TestFileThatEverySiteRefusesIsNotAssigned(t *testing.T) {
+	needs.Time(t)
 	inFleet(t, 2, func(f *stagedFleet) {
 		for file, want := range map[string]string{
 			"contexts: {/devices/new: {kind: http}}": "url",
@@ -121,6 +123,7 @@ func TestFileThatEverySiteRefusesIsNotAssigned(t *testing.T) {
 }
 
 func TestChangeToManySitesIsStagedByDefault(t *testing.T) {
+	needs.Time(t)
 	inFleet(t, 5, func(f *stagedFleet) {
 		f.create("hq", "/fleet/base", "fleet-assignment", "sites=/sites/*", "enforce=true", "enabled=false", "file="+webFile("max_redirects: 1"))
 		f.expectRollout(10*time.Second, "waiting", "the assignment is paused")
@@ -152,6 +155,7 @@ func TestChangeToManySitesIsStagedByDefault(t *testing.T) {
 }
 
 func TestSitesThatCatchUpAreNotStaged(t *testing.T) {
+	needs.Time(t)
 	inFleet(t, 5, func(f *stagedFleet) {
 		for _, site := range f.sites[1:] {
 			f.set(site, "/system:accept_fleet", "false")
@@ -170,6 +174,7 @@ func TestSitesThatCatchUpAreNotStaged(t *testing.T) {
 }
 
 func TestOwnTagsSelectNoAssignmentWithSecrets(t *testing.T) {
+	needs.Time(t)
 	inFleet(t, 3, func(f *stagedFleet) {
 		f.tag("s00", "/system", "a")
 		f.set("hq", "/mounts/s01:site_tags", "customer=a")

@@ -104,6 +104,11 @@ func (a *assignment) plan(file *source, state *settings.State, options settings.
 
 func notLocal(d *model.Setting) bool { return !d.Local }
 
+// isOutline reports whether a context is a definition of which an export shows only the name.
+func isOutline(c *tree.Context) bool {
+	return c.Schema.Kind == access.KindAlert && len(c.Schema.Settings) == 0
+}
+
 // mirrored returns the contexts that an assignment names at a site, as far as its author sees them,
 // keyed by their paths at the site. It refuses paths that belong to a node below the site, because
 // that node decides for itself whether it accepts assignments.
@@ -118,7 +123,7 @@ func (f *Fleet) mirrored(a *assignment, s *site) (map[model.Path]tree.Context, e
 			}
 			for at := here; at != s.root; at = at.Parent() {
 				c, exists := f.cfg.Tree.Lookup(at)
-				if exists && at == here && controller.Sees(d, a.author.Principal, &c) {
+				if exists && at == here && !isOutline(&c) && controller.Sees(d, a.author.Principal, &c) {
 					found[path] = c
 				}
 				if !exists {
