@@ -214,7 +214,7 @@ func TestNarrowingIsAnnounced(t *testing.T) {
 			return warnings(&apiv1.Edit{Path: path, Operation: &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Texts: map[string]string{name: text}}}})
 		}
 
-		n.contains("narrowing", change("/exports/north", "paths", "/devices,/devices/pump/**"), "north and the nodes above it will lose 1 context (/devices/vault)", "0.4.0 deletes")
+		n.contains("narrowing", change("/exports/north", "paths", "/devices,/devices/pump/**"), "north and the nodes above it will lose 1 context (/devices/vault)", "Both return when it is exported again")
 		n.contains("hiding", change("/exports/north", "hide", "setpoint"), "2 variables (such as setpoint)")
 		n.contains("revoking", change("/links/north", "revoked", "true"), "3 contexts")
 		n.contains("removing", warnings(&apiv1.Edit{Path: "/exports/north", Operation: &apiv1.Edit_Remove{Remove: &apiv1.RemoveEdit{}}}), "3 contexts")
