@@ -23,7 +23,7 @@ func (n *node) hasSegmentedHistory(dir string) bool {
 }
 
 // TestHistoryGoesOnInFiles lets the release store blocks and leave a journal. This version adds files,
-// and the release then shows nothing rather than a part.
+// and a release without them then shows nothing rather than a part.
 func TestHistoryGoesOnInFiles(t *testing.T) {
 	needs.Time(t)
 	release, current := versions(t)
@@ -63,6 +63,9 @@ func TestHistoryGoesOnInFiles(t *testing.T) {
 	}
 	n.stop()
 
+	if release.minor(t) >= 6 { // it reads those files
+		return
+	}
 	copied := newNode(t, release, "site")
 	copied.cli("create", "/devices/pump3", "simulator", "poll_interval=100ms")
 	copied.stop()

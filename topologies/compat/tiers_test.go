@@ -57,6 +57,17 @@ func TestThreeTiersUpgradeInEitherOrder(t *testing.T) {
 	}
 }
 
+// number returns the version that a program prints.
+func (v version) number(t *testing.T) string {
+	t.Helper()
+	out, err := v.run(t.TempDir(), "", "--version")
+	words := strings.Fields(out)
+	if err != nil || len(words) < 3 {
+		t.Fatalf("%s: %v", out, err)
+	}
+	return words[2]
+}
+
 // named returns a copy of a release's program that calls itself by its number. It is built with its commit
 // as its version, with which no other compares.
 func (v version) named(t *testing.T) version {
@@ -65,10 +76,10 @@ func (v version) named(t *testing.T) version {
 	if err != nil {
 		t.Fatal(err)
 	}
-	number := fmt.Sprintf("0.%d.0+", v.minor(t))
-	number += strings.Repeat("a", len(v.name)-len(number))
+	commit, number := v.number(t), fmt.Sprintf("0.%d.0+", v.minor(t))
+	number += strings.Repeat("a", len(commit)-len(number))
 	v.program = filepath.Join(t.TempDir(), "banyan")
-	if err := os.WriteFile(v.program, bytes.ReplaceAll(program, []byte(v.name), []byte(number)), 0o700); err != nil {
+	if err := os.WriteFile(v.program, bytes.ReplaceAll(program, []byte(commit), []byte(number)), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	return v
@@ -93,8 +104,7 @@ func TestHeavyLinkUpgradeRollsBack(t *testing.T) {
 		}
 	}
 	run(needs.Program(t, "minisign"), "-G", "-W", "-s", hq.file("release.key"), "-p", hq.file("release.pub"))
-	folder, words := t.TempDir(), strings.Fields(hq.cli("--version"))
-	number := words[slices.IndexFunc(words, func(word string) bool { return strings.HasPrefix(word, "0.") })]
+	folder, number := t.TempDir(), current.number(t)
 	run(filepath.Join(current.source, "tools", "manifest"), folder, number, runtime.GOARCH+"="+current.program)
 
 	site.stop()
