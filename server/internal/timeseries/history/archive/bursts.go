@@ -2,6 +2,7 @@ package archive
 
 import (
 	"cmp"
+	"hash/maphash"
 	"maps"
 	"slices"
 	"strings"
@@ -27,22 +28,28 @@ const (
 // its reading.
 type arrival struct {
 	second, time uint16 // second has the result for that reading in promptBit
+	value        uint16 // a digest, by which a repeat is recognized
 }
 
 const promptBit = 1 << 15
 
+var textSeed = maphash.MakeSeed()
+
 // next notes a reading, and reports whether a stored one with its time can only have arrived seconds
 // ago. nth is as in fill.Claim: readings of one message with the same time get the same result.
-func (a *arrival) next(readingTime int64, nth int32, now int64) (prompt bool) {
-	const prime = 65521 // so that round times do not share a remainder
-	before := *a
-	*a = arrival{second: uint16(now/1000) &^ promptBit, time: uint16(readingTime % prime)}
+func (a *arrival) next(p *Point, nth int32, now int64) (prompt bool) {
+	const prime = 65521 // so that round numbers do not share a remainder
+	before, readingTime := *a, p.Time
+	*a = arrival{second: uint16(now/1000) &^ promptBit, time: uint16(readingTime % prime), value: uint16((p.Bits + maphash.String(textSeed, p.Text)) % prime)}
 
 	follows := a.time == before.time && (a.second-before.second)&^promptBit <= promptSeconds
 	if nth > 0 {
 		follows = follows && before.second&promptBit != 0
 	}
 	isRecent := readingTime <= now && now-readingTime <= promptSeconds*1000 // even if others came between
+	if a.time == before.time && a.value == before.value {                   // a repeat does not make the stored reading recent again
+		a.second = before.second &^ promptBit
+	}
 	if follows || isRecent {
 		a.second |= promptBit
 	}

@@ -92,6 +92,7 @@ func TestPromptReadingsAreKeptAndLaterOnesCorrect(t *testing.T) {
 		{"1+2 3+4", "", "1 2 3 4"},
 		{"1", "2", "2"},
 		{"1", "2 r1", "2"},
+		{"1", "1 2", "2"},
 		{"1+2", "3+4", "3 4"},
 	} {
 		for _, age := range []int64{1000, Hour} {

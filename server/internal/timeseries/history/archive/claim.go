@@ -68,7 +68,7 @@ func (a *Archive) claim(r *Reading, head uint64, now int64) (c claimResult, err 
 		r.Claim = fill.Claim{}
 	}
 	if r.Claim.Corrects {
-		r.Claim.Prompt = s.arrival.next(p.Time, r.Claim.Nth, now) && !rule.ExpectsCorrections
+		r.Claim.Prompt = s.arrival.next(&p, r.Claim.Nth, now) && !rule.ExpectsCorrections
 		r.Claim.Adds = r.Claim.Prompt && rule.KeepsPrompt
 	}
 	if other := a.retyped(r.Key); other != nil {
