@@ -62,10 +62,10 @@ func (v version) number(t *testing.T) string {
 	t.Helper()
 	out, err := v.run(t.TempDir(), "", "--version")
 	words := strings.Fields(out)
-	if err != nil || len(words) < 3 {
+	if err != nil || len(words) < 2 {
 		t.Fatalf("%s: %v", out, err)
 	}
-	return words[2]
+	return words[1]
 }
 
 // named returns a copy of a release's program that calls itself by its number. It is built with its commit
