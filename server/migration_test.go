@@ -2,6 +2,7 @@ package server
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -136,6 +137,11 @@ func TestWindowStartsWhenItIsStored(t *testing.T) {
 	}
 	n.restartAfter(t, "berlin", without("/maintenance/now"), without("/maintenance/over"))
 	expect("after an upgrade")
+
+	n.set("/maintenance/past", "until", model.Instant(created+model.Time(time.Hour)))
+	if gaps, _ := n.setting("/maintenance/past", "gaps"); !strings.HasPrefix(gaps.Text(), "2020-01-01T00:00:00Z/") {
+		t.Errorf("a window that is used again has the gaps %v", gaps)
+	}
 }
 
 func TestSchedulesGetTheZoneOfTheirNode(t *testing.T) {

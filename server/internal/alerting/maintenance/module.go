@@ -42,7 +42,9 @@ func Module(cfg Config) controller.Module {
 	s.authors = runas.NewMonitor(cfg.Env, func(kind string) bool { return kind == Kind }, s.authorProblem)
 	kind := controller.Kind{
 		Controller: s, Implied: runas.Implied, Folder: cfg.Folder,
-		Supplies: map[string]controller.Supplier{"from": s.start, "timezone": controller.NodeZone("at")},
+		Supplies: map[string]controller.Supplier{
+			"from": s.start, "timezone": controller.NodeZone("at"), schedule.SettingEndedEarly: controller.ByOthers, schedule.SettingGaps: controller.ByOthers,
+		},
 	}
 	return controller.Module{
 		Name:    "maintenance",
@@ -63,6 +65,21 @@ func (s *windows) start(p *controller.Proposal) model.Value {
 	return model.Instant(start)
 }
 
+// noteGap records the time for which a window was over, if the proposal lets it go on.
+func (s *windows) noteGap(p *controller.Proposal) {
+	_, given := p.Given(schedule.SettingGaps)
+	if p.At == nil || given || !s.cfg.Releases.CanStore(Kind, schedule.SettingGaps) {
+		return
+	}
+	before, err := schedule.New(p.At.SettingNamed)
+	if err != nil {
+		return // it was never in effect
+	}
+	if gaps := before.GapsAfter(p.After("until").Time(), model.TimeOf(s.cfg.Now())); !gaps.IsNone() {
+		p.Settings = append(p.Settings, model.Argument{Name: schedule.SettingGaps, Value: gaps})
+	}
+}
+
 // Check refuses a window that has no clear schedule, and records its author.
 func (s *windows) Check(_ context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
@@ -71,6 +88,7 @@ func (s *windows) Check(_ context.Context, p *controller.Proposal) error {
 	if err := cmp.Or(s.cfg.CheckPlace(p), runas.RefuseGiven(p)); err != nil {
 		return err
 	}
+	s.noteGap(p)
 	w, err := Parse(p.Path, p.After)
 	if err != nil {
 		return err

@@ -36,6 +36,7 @@ var schema = model.Schema{
 		text("comment", "What the window is for."),
 	}, runas.Settings, []model.Setting{
 		text(schedule.SettingEndedEarly, "The times at which single occurrences of a recurring window were ended, separated by commas."),
+		text(schedule.SettingGaps, "Written by the node: the periods in which the window was over, before it got a later end. Reports do not count them."),
 	}),
 	Variables: []model.Variable{
 		runas.Variable,
@@ -53,6 +54,7 @@ var form = model.Form{
 	{Setting: "days", Choices: calendar.DayChoices, Open: true, List: true},
 	{Setting: "timezone", Syntax: model.SyntaxTimeZone},
 	{Setting: "ended_early", Internal: true},
+	{Setting: "gaps", Internal: true},
 }
 
 func setting(name string, t model.Type, defaultValue model.Value, description string) model.Setting {

@@ -28,6 +28,10 @@ func (k *Kind) Supply(p *Proposal) {
 	}
 }
 
+// ByOthers supplies nothing. It is for a record of the past that a controller or a command writes, and that a
+// settings file must not erase by omitting it.
+func ByOthers(*Proposal) model.Value { return model.Value{} }
+
 // NodeZone supplies the name of the node's time zone once a context has the setting that the zone is for,
 // or always if that is empty. The name is stored, so that the schedule stays where it is when the machine's
 // zone changes, or when a member in another zone leads.

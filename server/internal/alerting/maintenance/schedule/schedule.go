@@ -28,11 +28,17 @@ type Schedule struct {
 	days         schedule.Days
 	zone         *time.Location
 	endedEarly   []time.Time // in order
+
+	gaps []gap // in order
 }
 
 // New validates the settings of a window that concern time.
 func New(get func(string) model.Value) (*Schedule, error) {
 	s := &Schedule{enabled: get("enabled").Bool(), from: get("from").Time(), until: get("until").Time(), length: get("duration").Duration()}
+	var err error
+	if s.gaps, err = parseGaps(get(SettingGaps).Text()); err != nil {
+		return nil, invalid.In(SettingGaps, err)
+	}
 	switch at := get("at").Text(); {
 	case s.until != 0 && s.until <= s.from:
 		return nil, invalid.Setting("until", "", "the window ends before it starts")
@@ -94,6 +100,19 @@ func (s *Schedule) Open(now model.Time) bool {
 // Spans yields the start and the end of each time that the window is in effect, cut to a period, in
 // the order of their starts. They overlap if the window is longer than the time to its next start.
 func (s *Schedule) Spans(from, until time.Time) iter.Seq2[time.Time, time.Time] {
+	return func(yield func(start, end time.Time) bool) {
+		for from, until := range s.outsideGaps(from, until) {
+			for start, end := range s.planned(from, until) {
+				if !yield(start, end) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// planned is Spans without regard to gaps.
+func (s *Schedule) planned(from, until time.Time) iter.Seq2[time.Time, time.Time] {
 	if s.from != 0 {
 		from = later(from, s.from.Std())
 	}
