@@ -17,8 +17,8 @@ import (
 )
 
 // The two versions of this checkout. The second is made by replacing the first in the program, so
-// they have one length, and occur nowhere else in it.
-const version, nextVersion = "7777.0.0", "7777.1.0"
+// they have one length, and occur nowhere else in it. The first counts as one step from any 0.x release.
+const version, nextVersion = "1.0.7777", "1.1.7777"
 
 // media is the folder with the package of this checkout, banyan.deb, and its program, banyan.
 var media string
