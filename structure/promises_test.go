@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// promiseIDs are all promises, in the order of docs/promises.md. One is added
+// promiseIDs are all promises, in the order of docs/develop/promises.md. One is added
 // here first; none goes away silently.
 var promiseIDs = strings.Fields(`
 	D1 D2 D3 D4 D5 D6 D7 D8 D9 D10 D11 D12 D13 D14
@@ -33,7 +33,7 @@ var promiseIDs = strings.Fields(`
 	S1 S2 S3
 	C1 C2 C3 C4 C5 C6 C7 C8 C9`)
 
-// promise is one row of docs/promises.md.
+// promise is one row of docs/develop/promises.md.
 type promise struct {
 	id, text string
 	tests    []string // as written there: "store.TestName"
@@ -89,7 +89,7 @@ func promiseProblems(promises []promise, wantIDs []string, tests map[string]bool
 // TestPromises: the table of promises cannot name a test that is not there,
 // and no promise is missing from it.
 func TestPromises(t *testing.T) {
-	document, err := os.ReadFile(filepath.Join(root, "docs", "promises.md"))
+	document, err := os.ReadFile(filepath.Join(root, "docs", "develop", "promises.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,7 +103,7 @@ func TestPromises(t *testing.T) {
 		}
 	}
 	for _, problem := range promiseProblems(parsePromises(document), promiseIDs, tests) {
-		t.Errorf("docs/promises.md: %s", problem)
+		t.Errorf("docs/develop/promises.md: %s", problem)
 	}
 }
 

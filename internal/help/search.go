@@ -151,7 +151,7 @@ func (s section) part() (name string, boost float64) {
 		return "Driver", 1
 	case s.address == "reference/cli":
 		return "Command", 0.8
-	case slices.Contains([]string{"upgrading", "promises", "reference/kinds"}, s.address) && s.heading.Level > 0:
+	case slices.Contains([]string{"upgrading", "reference/kinds"}, s.address) && s.heading.Level > 0:
 		return "Reference", 0.6 // these mention every subject, and explain none
 	default:
 		return "Reference", 1
