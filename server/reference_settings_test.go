@@ -10,7 +10,7 @@ import (
 	"banyan/server/internal/core/runas"
 )
 
-const settingsIntroduction = "The settings in bold are those that [forms](forms.md) show first. Changing a setting needs the right\n" +
+const settingsIntroduction = "The settings in bold are those that [forms](console.md#forms) show first. Changing a setting needs the right\n" +
 	"`configure`, unless its row names another. `banyan kinds KIND` prints the same list.\n" +
 	"The variables and functions of each kind are in [Kinds](kinds.md).\n"
 
