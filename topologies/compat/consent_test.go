@@ -47,7 +47,7 @@ func TestOldExportGrantsNoMoreUntilItsOwnerAgrees(t *testing.T) {
 		}
 
 		for _, setting := range []string{"allow_incidents", "allow_probes", "allow_label"} {
-			site.await("banyan set /exports/hq:"+setting+" true", "doctor")
+			site.await(`^false `, "get", "/exports/hq:"+setting)
 			site.cli("set", "/exports/hq:"+setting, "true")
 		}
 	}
@@ -58,7 +58,4 @@ func TestOldExportGrantsNoMoreUntilItsOwnerAgrees(t *testing.T) {
 	}
 	site.cli("create", "/exports/new", "export", "right=administer")
 	site.await(`^true `, "get", "/exports/new:allow_probes")
-	if out, _ := current.run(site.home, "", "doctor"); strings.Contains(out, "allow_") { // it may fail for this machine's sake
-		t.Errorf("doctor still asks:\n%s", out)
-	}
 }

@@ -26,7 +26,7 @@ type version struct {
 	name    string
 	source  string // the folder of go.mod
 	program string
-	zone string // of its machine; empty for this one's
+	zone    string // of its machine; empty for this one's
 }
 
 // versions returns the release that BANYAN_RELEASE names, and this checkout.
