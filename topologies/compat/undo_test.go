@@ -52,12 +52,15 @@ func TestChangesAcrossAnUpgrade(t *testing.T) {
 		cluster.startMember(member, current)
 		if i == 0 {
 			cluster.lead(member)
-			cluster.cli("set", pump+":seed", "2")
+			// The other members are more than one release behind.
+			if _, err := current.run(cluster.home, "", "set", pump+":seed", "2"); err == nil || !strings.Contains(err.Error(), "upgrade and start all members") {
+				t.Errorf("a change that the other members could not store: %v", err)
+			}
 			expect(cluster.node, "records no changes until", false)
 		}
 	}
 	cluster.version = current
 	expect(cluster.node, "only since its upgrade was complete", false)
 	cluster.cli("set", pump+":seed", "3")
-	expect(cluster.node, "seed: 2 -> 3", true)
+	expect(cluster.node, "seed: 1 -> 3", true)
 }
