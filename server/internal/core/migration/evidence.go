@@ -23,6 +23,17 @@ type evidence struct {
 	windowsCreated map[string]model.Time // by path
 }
 
+// withheld returns whether an export did not grant what a setting allows. Release 0.4.0 had no such
+// setting, and granted it in every export.
+func withheld(setting string) func(*evidence, *tree.Context) bool {
+	return func(e *evidence, export *tree.Context) bool {
+		if export.Schema.SettingIndex(setting) >= 0 {
+			return defaultOf(export.Schema, setting).Equal(off)
+		}
+		return !e.history.HasRun("0.4.0")
+	}
+}
+
 // relayedNoUpgrades reports whether a node's exports date from before upgrades could pass through it.
 func (e *evidence) relayedNoUpgrades(system *tree.Context) bool {
 	if system.Schema.SettingIndex("relay_upgrades") >= 0 {

@@ -141,11 +141,10 @@ func (m *Migration) missingPlaces() (changes []store.Change) {
 	return changes
 }
 
-// create returns the changes that create those additions whose folder exists, and whose path is free.
+// create returns the changes that create those additions whose path is free.
 func (m *Migration) create(additions []addition) (changes []store.Change) {
 	for _, a := range additions {
-		folder, there := m.cfg.Tree.Lookup(a.path.Parent())
-		if !there || !controller.Own(&folder) || !controller.Free(m.cfg.Tree, a.path) {
+		if controller.MountPoints(m.cfg.Tree)[a.path.Parent()] || !controller.Free(m.cfg.Tree, a.path) {
 			continue
 		}
 		schema := m.cfg.Kinds[a.kind].Schema

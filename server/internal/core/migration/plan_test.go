@@ -115,6 +115,9 @@ func TestWhatIsWritten(t *testing.T) {
 		{evidenceOf("0.6.0"), stored(t, "fleet-assignment", "enforce:false"), ""},
 		{evidenceOf("0.6.0 0.7.0"), stored(t, "fleet-assignment", "enforce:false=true", "reset_omitted:false"), ""},
 
+		{evidenceOf("0.3.0"), stored(t, "export"), "allow_incidents=false allow_probes=false allow_label=false allow_changes=false related=false"},
+		{evidenceOf("0.4.0"), stored(t, "export", "related:false=true"), "allow_changes=false"},
+		{evidenceOf("0.3.0 0.6.0"), stored(t, "export", append(consents[1:], "allow_incidents:false", "related")...), "allow_incidents=false"},
 		{evidenceOf("0.6.0"), stored(t, "export", append(consents, "related:false")...), "related=false"},
 		{evidenceOf("0.6.0"), stored(t, "export", append(consents, "related:false=true")...), ""},
 		{evidenceOf("0.6.0 0.7.0"), stored(t, "export", append(consents, "related")...), ""},

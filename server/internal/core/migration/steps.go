@@ -20,9 +20,9 @@ var (
 var steps = []step{
 	// An export grants nothing that its owner could not have meant.
 	{Kinds: export, Setting: controller.SettingLink, MoveTo: controller.SettingLinks},
-	{Kinds: export, Setting: "allow_incidents", Pin: off},
-	{Kinds: export, Setting: "allow_probes", Pin: off},
-	{Kinds: export, Setting: "allow_label", Pin: off},
+	{Kinds: export, Setting: "allow_incidents", Pin: off, When: withheld("allow_incidents")},
+	{Kinds: export, Setting: "allow_probes", Pin: off, When: withheld("allow_probes")},
+	{Kinds: export, Setting: "allow_label", Pin: off, When: withheld("allow_label")},
 	{Kinds: export, Setting: "allow_changes", Pin: off},
 
 	// An upgrade opens no new way in.
