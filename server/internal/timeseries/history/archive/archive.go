@@ -171,6 +171,7 @@ type series struct {
 	ringSlot     tree.Slot // of its newest binding
 	arrival      arrival
 	bindings     int16 // number of contexts that record into it: two while one replaces the other
+	arrived      uint8 // a digest of the value in arrival, by which a repeat is recognized
 	transit      transitState
 
 	dirty     bool // it is in Archive.dirty
@@ -179,7 +180,6 @@ type series struct {
 	displaced bool // another series has taken its slot
 	reserved  bool // it was recorded in the previous run, and counts against MaxSeries for a while
 	waiting   bool // it is in recorder.withholding
-	untimed   bool // a reading was stamped on arrival
 	inUnbound bool // it is in Archive.unbound
 	unitDue   bool // the buffer lacks a mark for the current unit
 }

@@ -24,34 +24,39 @@ const (
 )
 
 // arrival holds the arrival time and the timestamp of the last reading that may correct another.
-// Both are truncated to keep a series small. After a rare false match, a correction is stored beside
-// its reading.
+// Both are truncated to keep a series small, and share their word with a flag. After a rare false
+// match, a correction is stored beside its reading.
 type arrival struct {
-	second, time uint16 // second has the result for that reading in promptBit
-	value        uint16 // a digest, by which a repeat is recognized
+	second uint16 // its flag is the result of arrives for that reading
+	time   uint16 // its flag is set for good once a reading was stamped on arrival
 }
 
-const promptBit = 1 << 15
+const arrivalFlag = 1 << 15
+
+func (a *arrival) noteUntimed()     { a.time |= arrivalFlag }
+func (a *arrival) hadUntimed() bool { return a.time&arrivalFlag != 0 }
 
 var textSeed = maphash.MakeSeed()
 
-// next notes a reading, and reports whether a stored one with its time can only have arrived seconds
+// arrives notes a reading, and reports whether a stored one with its time can only have arrived seconds
 // ago. nth is as in fill.Claim: readings of one message with the same time get the same result.
-func (a *arrival) next(p *Point, nth int32, now int64) (prompt bool) {
-	const prime = 65521 // so that round numbers do not share a remainder
-	before, readingTime := *a, p.Time
-	*a = arrival{second: uint16(now/1000) &^ promptBit, time: uint16(readingTime % prime), value: uint16((p.Bits + maphash.String(textSeed, p.Text)) % prime)}
+func (s *series) arrives(p *Point, nth int32, now int64) (prompt bool) {
+	const timePrime, valuePrime = 32749, 251 // so that round numbers do not share a remainder
+	a, before := &s.arrival, s.arrival
+	*a = arrival{second: uint16(now/1000) &^ arrivalFlag, time: uint16(uint64(p.Time)%timePrime) | before.time&arrivalFlag}
+	value := uint8((p.Bits + maphash.String(textSeed, p.Text)) % valuePrime)
 
-	follows := a.time == before.time && (a.second-before.second)&^promptBit <= promptSeconds
+	follows := a.time == before.time && (a.second-before.second)&^arrivalFlag <= promptSeconds
 	if nth > 0 {
-		follows = follows && before.second&promptBit != 0
+		follows = follows && before.second&arrivalFlag != 0
 	}
-	isRecent := readingTime <= now && now-readingTime <= promptSeconds*1000 // even if others came between
-	if a.time == before.time && a.value == before.value {                   // a repeat does not make the stored reading recent again
-		a.second = before.second &^ promptBit
+	isRecent := p.Time <= now && now-p.Time <= promptSeconds*1000 // even if others came between
+	if a.time == before.time && value == s.arrived {              // a repeat does not make the stored reading recent again
+		a.second = before.second &^ arrivalFlag
 	}
+	s.arrived = value
 	if follows || isRecent {
-		a.second |= promptBit
+		a.second |= arrivalFlag
 	}
 	return follows || isRecent
 }

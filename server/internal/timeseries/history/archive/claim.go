@@ -62,13 +62,15 @@ func (a *Archive) claim(r *Reading, head uint64, now int64) (c claimResult, err 
 
 	// Decide whether the reading may correct a stored one with the same time.
 	sameMillisecond := r.Source != s.source && millis(r.Source) == millis(s.source)
-	s.untimed = s.untimed || !r.Timed
-	amongUntimed := s.untimed && now-p.Time < maxAhead // an untimed reading may have got the same time
+	if !r.Timed {
+		s.arrival.noteUntimed()
+	}
+	amongUntimed := s.arrival.hadUntimed() && now-p.Time < maxAhead // an untimed reading may have got the same time
 	if rule.KeepsSameTime || sameMillisecond || amongUntimed {
 		r.Claim = fill.Claim{}
 	}
 	if r.Claim.Corrects {
-		r.Claim.Prompt = s.arrival.next(&p, r.Claim.Nth, now) && !rule.ExpectsCorrections
+		r.Claim.Prompt = s.arrives(&p, r.Claim.Nth, now) && !rule.ExpectsCorrections
 		r.Claim.Adds = r.Claim.Prompt && rule.KeepsPrompt
 	}
 	if other := a.retyped(r.Key); other != nil {
