@@ -1,6 +1,7 @@
 package server
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"banyan/internal/batchid"
 	"banyan/internal/needs"
 	"banyan/internal/schedule"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/server/internal/core/controller"
@@ -56,6 +58,12 @@ func TestPinsWaitForTheTrialAndOutlastOldFiles(t *testing.T) {
 	linkUp(n, hq, "berlin", "/berlin", "view")
 	createFromText(t, n.Node, "/maintenance/nightly", "maintenance", "paths=/devices", "at=02:00", "duration=1h")
 	createFromText(t, n.Node, "/devices/job", "push", "hours=mon-fri 08:00-18:00")
+	waittest.Eventually(t, func() error { // or else its driver's schema could replace the old one below
+		if job, _ := n.Tree().Lookup(model.MustPath("/devices/job")); job.Schema.Hash == n.kinds["push"].Schema.Hash {
+			return errors.New("the job has not started")
+		}
+		return nil
+	})
 	pins := []struct {
 		path, setting string
 		value         model.Value

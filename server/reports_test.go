@@ -264,7 +264,7 @@ func TestAvailabilityLeavesOutMaintenance(t *testing.T) {
 			t.Fatalf("%d %s", answer.status, answer.raw)
 		}
 	}
-	n.ok(n.token, "create /alerts/nightly maintenance", "paths=/devices/a", "at=01:00", "duration=4h")
+	n.ok(n.token, "create /alerts/nightly maintenance", "paths=/devices/a", "at=01:00", "duration=4h", "timezone=UTC", "from=2025-10-01T00:00:00Z")
 	n.user("bob", rule("/devices/**", model.RightView))
 	for _, c := range []struct{ token, maintenance, want string }{
 		{n.token, "", "/devices/a,berlin,75,100,"},

@@ -35,3 +35,20 @@ func TestWindowThatIsUsedAgainLeavesOutTheTimeBetween(t *testing.T) {
 		t.Errorf("it was in effect at%s, want%s", got, want)
 	}
 }
+
+func FuzzGaps(f *testing.F) {
+	f.Add("2030-01-01T02:00:00Z/2030-01-01T05:00:00Z,2030-01-01T08:00:00Z/2030-01-01T12:00:00Z")
+	f.Fuzz(func(t *testing.T, list string) {
+		gaps, err := parseGaps(list)
+		if err != nil {
+			return
+		}
+		from := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+		until := from.Add(24 * time.Hour)
+		for start, end := range (&Schedule{gaps: gaps}).outsideGaps(from, until) {
+			if start.Before(from) || end.After(until) {
+				t.Errorf("%v to %v is outside the period", start, end)
+			}
+		}
+	})
+}
