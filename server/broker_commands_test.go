@@ -184,3 +184,24 @@ func TestMQTTDevicesCountInCoverageAndLists(t *testing.T) {
 		}
 	}
 }
+
+func TestCoverageHasTheSilenceOfATopicThatIsNoDevice(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	n := startSignInNode(t, nil)
+	address, token := porttest.Reserve(t), n.senderToken("admin", "sensors")
+	n.ok(n.token, "create /devices/broker mqtt-broker", "listen="+address)
+	sensor, err := connectMQTT(t, address, "sensor", token, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.ok(n.token, "create /devices/plain mqtt", "url=mqtt://"+address, "user=sensor", "password="+token, "topics=freezer", "discover=false")
+	n.ok(n.token, "create /alerts/warm alert", "watch=/devices/plain/topics/freezer:number", "when=value > 0")
+
+	var report string
+	n.eventually(func() string { return "coverage is " + report }, func() bool {
+		sensor.sends(true, "freezer -20")
+		report = string(n.rest(n.token, http.MethodGet, "/coverage?path=/devices/plain", "").raw)
+		return strings.Contains(report, `"cause":"silence-unnoticed"`)
+	})
+}

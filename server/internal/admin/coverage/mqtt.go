@@ -35,6 +35,7 @@ func (j *evaluator) mqttDevices(broker *entry, brokerRow *rest.CoverageEntry) (r
 	}
 
 	found := inventory.NewReader(j.Tree, j.decider, j.who, subjects.IsDevice).MQTTDevices(broker.Path)
+	j.addLoneTopics(found, byPath)
 	for _, path := range slices.SortedFunc(maps.Keys(found), model.Path.Compare) {
 		c, _ := j.Tree.Lookup(path)
 		row := *brokerRow
@@ -77,4 +78,23 @@ func (j *evaluator) mqttDevices(broker *entry, brokerRow *rest.CoverageEntry) (r
 		rows = append(rows, row)
 	}
 	return rows
+}
+
+// addLoneTopics lets a topic with a hole stand for itself if it belongs to no device, as with discover=false.
+func (j *evaluator) addLoneTopics(found map[model.Path]*inventory.MQTTDevice, watched map[model.Path][]topic) {
+	lone := maps.Clone(watched)
+	for _, device := range found {
+		for _, path := range device.Topics {
+			delete(lone, path)
+		}
+	}
+	for path, tiers := range lone {
+		if _, visible := j.visible(path); !visible || !slices.ContainsFunc(tiers, func(t topic) bool { return t.Silence || t.Blind }) {
+			continue
+		}
+		if found[path] == nil {
+			found[path] = &inventory.MQTTDevice{}
+		}
+		found[path].Topics = append(found[path].Topics, path)
+	}
 }
