@@ -150,6 +150,12 @@ func TestWindowStartsWhenItIsStored(t *testing.T) {
 	if gaps, _ := n.setting("/maintenance/past", "gaps"); !strings.HasPrefix(gaps.Text(), "2020-01-01T00:00:00Z/") {
 		t.Errorf("a window that is used again has the gaps %v", gaps)
 	}
+
+	earlier := began - model.Time(time.Hour)
+	n.set("/maintenance/now", "until", model.Instant(earlier))
+	if from, _ := n.setting("/maintenance/now", "from"); from.Time() != earlier-1 {
+		t.Errorf("a window that was ended before it began starts at %v", from)
+	}
 }
 
 func TestSchedulesGetTheZoneOfTheirNode(t *testing.T) {

@@ -65,6 +65,18 @@ func (s *windows) start(p *controller.Proposal) model.Value {
 	return model.Instant(start)
 }
 
+// followEnd moves the start of a window that has begun, if the proposal ends it even earlier. Its author
+// may never have named a start, or have a slower clock. The window then covers no time.
+func (s *windows) followEnd(p *controller.Proposal) {
+	if _, given := p.Given("from"); given || p.At == nil {
+		return
+	}
+	from, until := p.After("from").Time(), p.After("until").Time()
+	if until != 0 && until <= from && from <= model.TimeOf(s.cfg.Now()) {
+		p.Settings = append(p.Settings, model.Argument{Name: "from", Value: model.Instant(until - 1)})
+	}
+}
+
 // noteGap records the time for which a window was over, if the proposal lets it go on.
 func (s *windows) noteGap(p *controller.Proposal) {
 	_, given := p.Given(schedule.SettingGaps)
@@ -88,6 +100,7 @@ func (s *windows) Check(_ context.Context, p *controller.Proposal) error {
 	if err := cmp.Or(s.cfg.CheckPlace(p), runas.RefuseGiven(p)); err != nil {
 		return err
 	}
+	s.followEnd(p)
 	s.noteGap(p)
 	w, err := Parse(p.Path, p.After)
 	if err != nil {
