@@ -21,6 +21,8 @@ func (n *alertNetwork) upgradeFrom(node, release, builtin string) {
 	n.must(err)
 	_, err = db.Exec("DELETE FROM settings WHERE context IN (SELECT key FROM contexts WHERE path = ?1); DELETE FROM contexts WHERE path = ?1", builtin, builtin)
 	n.must(err)
+	_, err = db.Exec("DELETE FROM records WHERE space = 'alerts-appeared'")
+	n.must(err)
 	n.must(db.Close())
 	n.restart(node)
 }

@@ -96,8 +96,8 @@ func (a *appearances) run(ctx context.Context) error {
 			return nil
 		case <-a.wake:
 		}
-		if !backoff.Sleep(ctx, time.Minute) {
-			return nil // the next start notes them again
+		if !backoff.Sleep(ctx, 5*time.Second) {
+			return nil // the next start notes the checks again
 		}
 
 		a.mu.Lock()
