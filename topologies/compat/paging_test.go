@@ -60,8 +60,8 @@ func (p *pager) await(t *testing.T, want map[string]int) {
 func TestRollingUpgradeRepeatsNoPage(t *testing.T) {
 	needs.Time(t)
 	release, current := versions(t)
-	if !release.has(t, "checks") {
-		t.Log("the promise is for upgrades from 0.3.0 on")
+	if !release.isPrevious(t, current) {
+		t.Log("only members of the release before work with this one")
 		return
 	}
 	p := &pager{counts: map[string]int{}, seen: map[string]bool{}}
