@@ -2,6 +2,7 @@ package compat
 
 import (
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -23,12 +24,16 @@ func TestSchedulesAndAccessStayAsTheyWere(t *testing.T) {
 	n.cli("invite", "hq", "--as", "provider", "--export", "/**", "--right", "administer")
 
 	want := map[string]string{}
-	for _, address := range []string{
-		"/exports/hq:allow_incidents", "/exports/hq:allow_probes", "/exports/hq:allow_label", "/exports/hq:allow_changes",
-		"/links:accept_on_api", "/events:shipper_formats",
+	since040 := !release.predates040(t) // 0.4.0 granted these in every export, and had no settings for them
+	for address, withoutSetting := range map[string]bool{
+		"/exports/hq:allow_incidents": since040, "/exports/hq:allow_probes": since040, "/exports/hq:allow_label": since040,
+		"/exports/hq:allow_changes": false, "/links:accept_on_api": false, "/events:shipper_formats": false,
 	} {
-		value, _ := release.run(n.home, "", "get", address) // a release without the setting did not grant it
-		want[address] = map[bool]string{true: "true", false: "false"}[strings.HasPrefix(value, "true")]
+		granted := withoutSetting
+		if value, err := release.run(n.home, "", "get", address); err == nil {
+			granted = strings.HasPrefix(value, "true")
+		}
+		want[address] = strconv.FormatBool(granted)
 	}
 
 	began := time.Now().Add(-time.Second)
