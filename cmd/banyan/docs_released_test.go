@@ -13,7 +13,7 @@ import (
 // upgradeSteps lists the examples of the last release's manual that differ today. Each replaces a text of a
 // page as the changelog says, which must have the words in logged.
 var upgradeSteps = []struct{ page, old, now, logged string }{
-	{"when-things-change.md", "/regions/north/kiel --dry-run", "/regions/north/kiel --dry-run --rights=false", "--rights=false"},
+	{"when-things-change.md", "/sites/kiel /regions/north/kiel --dry-run", "/sites/kiel /regions/north/kiel --dry-run --rights=false", "--rights=false"},
 	{"when-things-change.md", "Access rules and exports follow a move only with --rights.", "...", "Rules and exports follow `move`"},
 }
 
