@@ -294,4 +294,5 @@ bin/tools/oapi-codegen: tools/oapi/go.mod tools/oapi/go.sum
 
 # npm packages, at the versions in their lock file. npm writes the target last.
 %/node_modules/.package-lock.json: %/package.json %/package-lock.json
+	@node -e 'process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)' || { echo 'This needs Node.js 26 or later, with npm.' >&2; exit 1; }
 	cd $* && npm ci && touch node_modules/.package-lock.json

@@ -16,13 +16,16 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 90 # with empty caches
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged # some tests make network namespaces and mounts
     steps:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # the compatibility checks build released commits
           persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - uses: actions/cache@v4
         with:
           path: |

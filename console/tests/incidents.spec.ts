@@ -60,7 +60,7 @@ const test = base.extend<Fixtures>({
   mailedLink: async ({ net }, use) => {
     const server = spawn('/usr/bin/python3', [SMTPD, 'none', '', '']);
     const lines = createInterface({ input: server.stdout })[Symbol.asyncIterator]();
-    const next = async () => JSON.parse((await lines.next()).value);
+    const next = async () => JSON.parse((await lines.next()).value ?? '');
     try {
       const mailbox = [`server=127.0.0.1:${await next()}`, 'tls=none', 'from=hq@example.com', 'to=oncall@example.com'];
       await net.at('hq', 'create', '/channels/phone', 'email', ...mailbox);

@@ -27,7 +27,7 @@ async function look(page: Page, name: string): Promise<void> {
 test('read the mail on a phone, and acknowledge from its link', async ({ net, browser }) => {
   const server = spawn('/usr/bin/python3', [SMTPD, 'none', '', '']);
   const lines = createInterface({ input: server.stdout })[Symbol.asyncIterator]();
-  const next = async () => JSON.parse((await lines.next()).value);
+  const next = async () => JSON.parse((await lines.next()).value ?? '');
   const context = await browser.newContext({ ...PHONE, ignoreHTTPSErrors: true, locale: 'en-GB' });
   const isAcknowledged = async () => (await atOwner(net, 'Firing temperature is too high'))?.acknowledged;
   try {

@@ -14,7 +14,7 @@ import (
 
 // enter makes a module with these files the working directory.
 func enter(t *testing.T, files map[string]string) {
-	module := fstest.MapFS{"go.mod": {Data: []byte("module sample\ngo 1.26\n")}}
+	module := fstest.MapFS{"go.mod": {Data: []byte("module sample\ngo 1.27\n")}}
 	for name, text := range files {
 		module[name] = &fstest.MapFile{Data: []byte(text)}
 	}

@@ -4,11 +4,17 @@
   import { DAYS, type Weekly } from './plan';
 
   let { weekly = $bindable() }: { weekly: Weekly } = $props();
+
+  function choose(day: string, on: boolean): void {
+    weekly.days = DAYS.filter((other) => (other === day ? on : weekly.days.includes(other)));
+  }
 </script>
 
 <div class="row wrapping" role="group" aria-label="Days">
   {#each DAYS as day (day)}
-    <label class="row day"><input type="checkbox" value={day} bind:group={weekly.days} />{capital(day)}</label>
+    <label class="row day">
+      <input type="checkbox" bind:checked={() => weekly.days.includes(day), (on) => choose(day, on)} />{capital(day)}
+    </label>
   {/each}
 </div>
 <div class="columns">

@@ -49,6 +49,10 @@
   }
 
   const heading = isMaintenance ? 'Plan maintenance' : 'Post a notice';
+
+  function choose(name: string, on: boolean): void {
+    services = names.filter((other) => (other === name ? on : services.includes(other)));
+  }
 </script>
 
 <Dialog
@@ -89,7 +93,11 @@
     <span id="notice-services">Affected services</span>
     <div class="row wrapping services">
       {#each names as name (name)}
-        <label class="row"><input type="checkbox" value={name} bind:group={services} /><bdi>{name}</bdi></label>
+        <label class="row">
+          <input type="checkbox" bind:checked={() => services.includes(name), (on) => choose(name, on)} /><bdi>
+            {name}
+          </bdi>
+        </label>
       {/each}
     </div>
     <p class="hint">With none ticked, it concerns all of them. Everything here is public while the page is.</p>
