@@ -43,7 +43,7 @@ func TestDriversAgreeOnWhatComesAndGoes(t *testing.T) {
 			if err != nil {
 				t.Fatal(source, err)
 			}
-			for _, name := range strings.Fields(c.passing + " " + c.lasting) {
+			for name := range strings.FieldsSeq(c.passing + " " + c.lasting) {
 				text := model.String(name)
 				got, err := transient.Holds(&condition.Input{Vars: map[string]model.Value{"name": text, "path": text, "mount_point": text, "device": model.String("/dev/sda")}})
 				if err != nil || got != slices.Contains(strings.Fields(c.passing), name) {

@@ -282,8 +282,7 @@ func (s *Solo) applyGroup(group []*pending) ([]answer, error) {
 	results := make([]*store.Result, len(group))
 	for i, p := range group {
 		if results[i], answers[i].err = tx.Apply(&p.commit); answers[i].err != nil {
-			var failure *store.Failure
-			if errors.As(answers[i].err, &failure) {
+			if failure, ok := errors.AsType[*store.Failure](answers[i].err); ok {
 				return answers, failure
 			}
 		}

@@ -2,6 +2,7 @@ package follow
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -417,9 +418,7 @@ func TestComparisonGoesOnWhereItWasCut(t *testing.T) {
 	entries, gone := 0, []string{}
 	for round := 0; ; round++ {
 		list := make(map[model.Path]Known)
-		for path, k := range known {
-			list[path] = k
-		}
+		maps.Copy(list, known)
 		follower := v.NewFollower(Start{Known: list})
 		for range 1 + round {
 			changes, some := follower.Changes(15)

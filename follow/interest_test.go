@@ -3,6 +3,7 @@ package follow
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"testing"
@@ -354,9 +355,7 @@ func walkInterest(t *testing.T, seed uint64) {
 		case 2, 3:
 			before := f.told
 			f.told = make(map[string]toldSample)
-			for k, v := range before {
-				f.told[k] = v
-			}
+			maps.Copy(f.told, before)
 			f.pass(time.Duration(r.IntN(20)) * time.Second)
 		default:
 			path := paths[r.IntN(len(paths))]

@@ -100,9 +100,9 @@ func (h *throttle) paceOf(index tree.Index, m *member) *rateGroup {
 }
 
 func (h *throttle) decide(path model.Path) Pace {
-	for i := len(h.rules) - 1; i >= 0; i-- {
-		if h.rules[i].Pattern.Matches(path) {
-			return h.rules[i].Pace
+	for _, v := range slices.Backward(h.rules) {
+		if v.Pattern.Matches(path) {
+			return v.Pace
 		}
 	}
 	return Pace{}

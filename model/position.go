@@ -1,6 +1,7 @@
 package model
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -92,8 +93,8 @@ func (c Chain) Last() Begin {
 
 // Index returns the index of epoch in the chain, or -1.
 func (c Chain) Index(epoch Epoch) int {
-	for i := len(c) - 1; i >= 0; i-- {
-		if c[i].Epoch == epoch {
+	for i, v := range slices.Backward(c) {
+		if v.Epoch == epoch {
 			return i
 		}
 	}
@@ -102,9 +103,9 @@ func (c Chain) Index(epoch Epoch) int {
 
 // EpochOf returns the epoch that assigned number, and whether the chain reaches back that far.
 func (c Chain) EpochOf(number uint64) (Epoch, bool) {
-	for i := len(c) - 1; i >= 0; i-- {
-		if c[i].First <= number {
-			return c[i].Epoch, true
+	for _, v := range slices.Backward(c) {
+		if v.First <= number {
+			return v.Epoch, true
 		}
 	}
 	return Epoch{}, false

@@ -147,8 +147,7 @@ func ToError(wire *modelv1.Error) error {
 			Kind: other.GetKind(), Operation: other.GetOperation(), Path: other.GetPath(), Name: other.GetName(), Node: other.GetNode(),
 			Detail: other.GetDetail(), Remedy: other.GetRemedy(), Edit: other.GetEdit(), Code: other.GetCode(), Subject: other.GetSubject(),
 		}
-		var read *model.Error
-		if errors.As(ToError(alone), &read) {
+		if read, ok := errors.AsType[*model.Error](ToError(alone)); ok {
 			e.Also = append(e.Also, read)
 		}
 	}

@@ -3,6 +3,7 @@ package rest
 import (
 	"encoding/json"
 	"errors"
+	"maps"
 	"math"
 	"net/http"
 	"strconv"
@@ -117,8 +118,7 @@ func newProblem(kind model.ErrorKind, status int, detail, remedy string) *Proble
 // problemOf converts an error to a problem. The text of an error without a kind is withheld, and
 // only logged.
 func problemOf(err error) *Problem {
-	var already *Problem
-	if errors.As(err, &already) {
+	if already, ok := errors.AsType[*Problem](err); ok {
 		return already
 	}
 	wire := proto.FromError(err)
@@ -187,9 +187,7 @@ func problemOfStatus(status int, detail string, errs ...error) *Problem {
 
 // write sends the problem. The response must not have started.
 func (p *Problem) write(w http.ResponseWriter) {
-	for name, values := range p.header {
-		w.Header()[name] = values
-	}
+	maps.Copy(w.Header(), p.header)
 	w.Header().Set("Content-Type", problemType)
 	w.WriteHeader(p.Status)
 	encoded, _ := json.Marshal(p) // text and numbers always encode

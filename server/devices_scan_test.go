@@ -125,7 +125,7 @@ func TestScanSendsNothingToAPrinter(t *testing.T) {
 	t.Parallel()
 	n, subnet := makeNodeWith(t, "berlin", nil), newLoopbackSubnet()
 	var printed atomic.Int64
-	for _, address := range strings.Fields("#.1:515 #.1:9100 #.1:9101 #.2:631 #.2:9100 #.2:9102") {
+	for address := range strings.FieldsSeq("#.1:515 #.1:9100 #.1:9101 #.2:631 #.2:9100 #.2:9102") {
 		l := subnet.listen(t, address)
 		go func() {
 			for {

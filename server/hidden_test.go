@@ -84,8 +84,7 @@ func wholeError(t *testing.T, err error) []byte {
 		t.Fatal("it was answered")
 	}
 	raw := []byte(err.Error())
-	var e *connect.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*connect.Error](err); ok {
 		for _, d := range e.Details() {
 			value, failed := d.Value()
 			if failed != nil {

@@ -19,7 +19,7 @@ import (
 // waitsForLock reports whether some goroutine is in a function and waits for a mutex there.
 func waitsForLock(function string) bool {
 	all := make([]byte, 1<<20)
-	for _, one := range strings.Split(string(all[:runtime.Stack(all, true)]), "\n\n") {
+	for one := range strings.SplitSeq(string(all[:runtime.Stack(all, true)]), "\n\n") {
 		if strings.Contains(one, "[sync.Mutex.Lock") && strings.Contains(one, function+"(") {
 			return true
 		}

@@ -93,7 +93,7 @@ func TestReusableInvitationAdmitsOneForItsLastUse(t *testing.T) {
 	var admitted atomic.Int32
 	var work sync.WaitGroup
 	start := make(chan struct{})
-	for _, name := range strings.Split("abcdefghijklmnopqrst", "") {
+	for name := range strings.SplitSeq("abcdefghijklmnopqrst", "") {
 		who := newCandidate(t)
 		work.Go(func() {
 			<-start

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -77,9 +78,7 @@ func (o *outsider) request(id string, given outsiderGiven) (*http.Request, map[s
 	method, path, operation := o.operation(id)
 	query, header := url.Values{}, http.Header{}
 	left := outsiderGiven{}
-	for name, v := range given {
-		left[name] = v
-	}
+	maps.Copy(left, given)
 	parameters, _ := operation["parameters"].([]any)
 	for _, p := range parameters {
 		name, _ := member(p, "name").(string)

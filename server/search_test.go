@@ -220,7 +220,7 @@ func (p *plumbing) compare(q inquiry, away, dripping []*linkedNode) {
 		}
 		return order
 	})
-	for page := 0; page < 4; page++ {
+	for page := range 4 {
 		answer := p.ask(q.who, q.SearchRequest)
 		for i, e := range answer.GetEvents() {
 			if i >= len(want) || e.GetNode()+" "+e.GetPosition() != want[i].id || e.GetMessage() != want[i].Message || !slices.Contains(p.paths(want[i]), e.GetPath()) || !maySee(q.who, e.GetPath()) {

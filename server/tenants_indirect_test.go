@@ -132,7 +132,7 @@ func attachments(into io.Writer) func(net.Conn) {
 				continue
 			}
 			raw, _ := session.ReadDotBytes()
-			for _, part := range strings.Split(string(raw), "\n\n") {
+			for part := range strings.SplitSeq(string(raw), "\n\n") {
 				encoded, _, _ := strings.Cut(part, "--")
 				if decoded, err := base64.StdEncoding.DecodeString(encoded); err == nil {
 					_, _ = into.Write(decoded)

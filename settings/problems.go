@@ -38,8 +38,7 @@ func (p *problems) add(at place, remedy, format string, args ...any) {
 func (p *problems) err() error {
 	var all yamlfile.Problems
 	for _, file := range p.files {
-		var some yamlfile.Problems
-		if errors.As(p.readers[file].Err(), &some) {
+		if some, ok := errors.AsType[yamlfile.Problems](p.readers[file].Err()); ok {
 			all = append(all, some...)
 		}
 	}

@@ -12,9 +12,9 @@ type chains struct{ revision, change, context model.Chain }
 
 // epochOf returns the epoch with an ordinal, which is unique within one file.
 func (c *chains) epochOf(ordinal uint64) model.Epoch {
-	for i := len(c.revision) - 1; i >= 0; i-- {
-		if c.revision[i].Epoch.Ordinal == ordinal {
-			return c.revision[i].Epoch
+	for _, v := range slices.Backward(c.revision) {
+		if v.Epoch.Ordinal == ordinal {
+			return v.Epoch
 		}
 	}
 	return model.Epoch{}

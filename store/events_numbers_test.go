@@ -32,7 +32,7 @@ func TestNumbers(t *testing.T) {
 		a, singleA := draw("a")
 		b, singleB := draw("b")
 		without, with := a.without(b), a.with(b)
-		for i := uint64(0); i < 60; i++ {
+		for i := range uint64(60) {
 			if a.has(i) != singleA[i] || without.has(i) != (singleA[i] && !singleB[i]) || with.has(i) != (singleA[i] || singleB[i]) {
 				t.Fatalf("%d: %v, %v: without %v, with %v", i, a, b, without, with)
 			}

@@ -11,8 +11,7 @@ import (
 // effect, and may be retried. A failed fsync never counts, whatever its cause, because the kernel
 // afterwards treats the unwritten pages as written.
 func IsFull(err error) bool {
-	var failed *Failure
-	if errors.As(err, &failed) {
+	if failed, ok := errors.AsType[*Failure](err); ok {
 		return failed.Full
 	}
 	var e sqlite3.Error

@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"errors"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -233,9 +234,7 @@ func (m *Mirror) requeue(b *mirrorBatch) {
 	for _, removal := range m.pending.removals {
 		delete(b.rows, removal.Path)
 	}
-	for path, row := range m.pending.rows {
-		b.rows[path] = row
-	}
+	maps.Copy(b.rows, m.pending.rows)
 	m.pending.rows = b.rows
 	m.pending.removals = append(b.removals, m.pending.removals...)
 	if m.pending.state == nil {

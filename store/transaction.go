@@ -34,8 +34,7 @@ func failure(doing string, err error) error {
 	if err == nil {
 		return nil
 	}
-	var already *Failure
-	if errors.As(err, &already) {
+	if _, ok := errors.AsType[*Failure](err); ok {
 		return err
 	}
 	return &Failure{Doing: doing, Full: IsFull(err), Err: err}
@@ -107,8 +106,7 @@ func (t *Transaction) Apply(c *Commit) (*Result, error) {
 
 	result, err := t.apply(c)
 	if err != nil {
-		var failed *Failure
-		if errors.As(err, &failed) {
+		if _, ok := errors.AsType[*Failure](err); ok {
 			return nil, err
 		}
 		return nil, cmp.Or(t.undo(&before), err)

@@ -3,6 +3,7 @@ package structure
 import (
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 
@@ -59,12 +60,10 @@ func commentProblem(file goFile) string {
 }
 
 func containsWord(text string, words ...string) bool {
-	for _, field := range strings.Fields(text) {
+	for field := range strings.FieldsSeq(text) {
 		field = strings.ToLower(strings.Trim(field, ".,:;()"))
-		for _, word := range words {
-			if field == word {
-				return true
-			}
+		if slices.Contains(words, field) {
+			return true
 		}
 	}
 	return false

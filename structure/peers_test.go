@@ -28,7 +28,7 @@ func newMachine(t *testing.T) *machine {
 
 	m.program("id", "echo 1000")
 	m.program("sudo", `echo "sudo $1" >>"$HOME/calls"; [ "$1" != -n ] || shift; exec "$@"`)
-	for _, name := range strings.Fields("bash cat chmod dirname env fold grep mkdir mktemp rm sed true") {
+	for name := range strings.FieldsSeq("bash cat chmod dirname env fold grep mkdir mktemp rm sed true") {
 		path, err := exec.LookPath(name)
 		m.must(err)
 		m.must(os.Symlink(path, m.path(name)))

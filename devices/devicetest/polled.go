@@ -3,6 +3,7 @@ package devicetest
 import (
 	"context"
 	"errors"
+	"maps"
 	"testing"
 	"time"
 
@@ -40,9 +41,7 @@ func Poll(t testing.TB, driver devices.Driver, settings devices.Settings) Polled
 		}
 	}()
 	given := devices.Settings{devices.SettingPollInterval: model.Duration(time.Hour)}
-	for name, v := range settings {
-		given[name] = v
-	}
+	maps.Copy(given, settings)
 	resolved, err := devices.Resolve(devices.Complete(driver.Schema()), given)
 	if err != nil {
 		t.Fatal(err)

@@ -3,6 +3,7 @@ package exec
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -58,9 +59,7 @@ type located struct {
 
 func (l located) Open(s devices.Settings) (devices.Device, error) {
 	moved := devices.Settings{}
-	for name, v := range s {
-		moved[name] = v
-	}
+	maps.Copy(moved, s)
 	switch s["program"].Text() {
 	case "/var/lib/banyan/exec/room":
 		moved["program"] = model.String(l.all)

@@ -154,8 +154,7 @@ func startError(err error) error {
 	case errors.Is(err, syscall.ENOENT):
 		return errors.New("the program cannot be started: the interpreter in its #! line does not exist")
 	}
-	var errno syscall.Errno
-	if errors.As(err, &errno) {
+	if errno, ok := errors.AsType[syscall.Errno](err); ok {
 		return fmt.Errorf("the program cannot be started: %w", errno)
 	}
 	return errors.New("the program cannot be started")

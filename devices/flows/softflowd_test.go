@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"net"
 	"net/netip"
 	"os"
@@ -34,9 +35,7 @@ func run(t testing.TB, settings devices.Settings) *running {
 	t.Helper()
 	r := &running{t: t, address: porttest.ReserveUDP(t), record: devicetest.NewRecorder(devices.Complete(schema))}
 	given := devices.Settings{"listen": model.String(r.address), "window": model.Duration(time.Hour)}
-	for name, v := range settings {
-		given[name] = v
-	}
+	maps.Copy(given, settings)
 	resolved, err := devices.Resolve(devices.Complete(schema), given)
 	if err != nil {
 		t.Fatal(err)

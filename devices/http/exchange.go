@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/cookiejar"
@@ -99,13 +100,9 @@ func (x *exchange) send(ctx context.Context, target *url.URL, method, body strin
 		request.Header.Set("Accept", "application/json, */*;q=0.1")
 		request.Header.Set("Cache-Control", "no-cache") // a cache would serve old values as new
 	}
-	for name, values := range o.headers {
-		request.Header[name] = values
-	}
+	maps.Copy(request.Header, o.headers)
 	if sameOrigin(target, o.url) {
-		for name, values := range o.secretHeaders {
-			request.Header[name] = values
-		}
+		maps.Copy(request.Header, o.secretHeaders)
 		if o.username != "" {
 			request.SetBasicAuth(o.username, o.password)
 		}

@@ -279,8 +279,7 @@ func (d *device) Call(ctx context.Context, function int, arguments []model.Argum
 
 // withKind gives a Modbus exception the matching error kind.
 func withKind(err error) error {
-	var exception *Exception
-	if errors.As(err, &exception) {
+	if exception, ok := errors.AsType[*Exception](err); ok {
 		return model.Errorf(exception.kind(), "the device answers: %w", err)
 	}
 	return err

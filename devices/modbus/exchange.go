@@ -214,8 +214,7 @@ func (c *client) checkResponse(pdu, answer []byte, check func([]byte) ([]byte, e
 	if err == nil {
 		answer, err = check(answer)
 	}
-	var refused *Exception
-	if errors.As(err, &refused) {
+	if _, ok := errors.AsType[*Exception](err); ok {
 		c.exceptions.Add(1)
 	} else if err != nil && !c.isSerial() {
 		c.connection.drop()

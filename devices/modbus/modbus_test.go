@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"os"
 	"os/exec"
@@ -37,9 +38,7 @@ func registry(t testing.TB, more map[string]string) *profiles.Registry {
 	}
 	dir := t.TempDir()
 	files := map[string]string{"meter": string(source)}
-	for name, text := range more {
-		files[name] = text
-	}
+	maps.Copy(files, more)
 	for name, text := range files {
 		if err := os.WriteFile(dir+"/"+name+".yaml", []byte(text), 0o600); err != nil {
 			t.Fatal(err)

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"strings"
 	"sync"
@@ -81,9 +82,7 @@ const twoPoints = "points:\n  a: {register: 1, writable: true}\n  far: {register
 func newProbe(t *testing.T, address, profile string, s devices.Settings) probe {
 	t.Helper()
 	all := devices.Settings{"address": model.String(address), "profile": model.String("p")}
-	for name, value := range s {
-		all[name] = value
-	}
+	maps.Copy(all, s)
 	d := open(t, Driver{Profiles: registry(t, map[string]string{"p": "kind: modbus\n" + profile})}, all)
 	return probe{d, t, devicetest.NewRecorder(d.shape)}
 }

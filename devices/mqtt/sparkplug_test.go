@@ -28,17 +28,17 @@ func schemaOfPayload(t testing.TB) protoreflect.MessageDescriptor {
 		}
 	}
 	metrics := field("metrics", 2, descriptorpb.FieldDescriptorProto_TYPE_MESSAGE)
-	metrics.Label, metrics.TypeName = descriptorpb.FieldDescriptorProto_LABEL_REPEATED.Enum(), proto.String(".Payload.Metric")
+	metrics.Label, metrics.TypeName = descriptorpb.FieldDescriptorProto_LABEL_REPEATED.Enum(), new(".Payload.Metric")
 	file, err := protodesc.NewFile(&descriptorpb.FileDescriptorProto{
-		Name: proto.String("payload.proto"), Syntax: proto.String("proto2"),
+		Name: new("payload.proto"), Syntax: new("proto2"),
 		MessageType: []*descriptorpb.DescriptorProto{{
-			Name: proto.String("Payload"),
+			Name: new("Payload"),
 			Field: []*descriptorpb.FieldDescriptorProto{
 				field("timestamp", 1, descriptorpb.FieldDescriptorProto_TYPE_UINT64), metrics,
 				field("seq", 3, descriptorpb.FieldDescriptorProto_TYPE_UINT64),
 			},
 			NestedType: []*descriptorpb.DescriptorProto{{
-				Name: proto.String("Metric"),
+				Name: new("Metric"),
 				Field: []*descriptorpb.FieldDescriptorProto{
 					field("name", 1, descriptorpb.FieldDescriptorProto_TYPE_STRING), field("alias", 2, descriptorpb.FieldDescriptorProto_TYPE_UINT64),
 					field("timestamp", 3, descriptorpb.FieldDescriptorProto_TYPE_UINT64), field("datatype", 4, descriptorpb.FieldDescriptorProto_TYPE_UINT32),

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/netip"
 	"os"
@@ -28,9 +29,7 @@ func TestDriver(t *testing.T) {
 
 func with(host string, more devices.Settings) devices.Settings {
 	s := devices.Settings{"host": model.String(host), "probes": model.Int64(3), "spacing": model.Duration(5 * time.Millisecond), "reply_wait": model.Duration(300 * time.Millisecond)}
-	for name, v := range more {
-		s[name] = v
-	}
+	maps.Copy(s, more)
 	return s
 }
 

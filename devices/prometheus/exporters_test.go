@@ -197,7 +197,7 @@ func TestExporterProfilesFireTheirChecks(t *testing.T) {
 		target := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			n := round.Add(1) - 1
 			for line := range strings.Lines(c.scrapes) {
-				for _, field := range strings.Fields(line) {
+				for field := range strings.FieldsSeq(line) {
 					both := strings.Split(field, ">")
 					fmt.Fprint(w, both[min(int(n), len(both)-1)], " ")
 				}

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"net"
 	"net/http"
@@ -102,9 +103,7 @@ func open(t *testing.T, url string, more devices.Settings) *device {
 	t.Helper()
 	driver := Driver{Profiles: registry(t)}
 	given := devices.Settings{"url": model.String(url)}
-	for name, v := range more {
-		given[name] = v
-	}
+	maps.Copy(given, more)
 	s, err := devices.Resolve(devices.Complete(driver.Schema()), given)
 	if err != nil {
 		t.Fatal(err)

@@ -157,8 +157,7 @@ func (d *device) get(ctx context.Context, accept string) (*http.Response, error)
 		request.SetBasicAuth(d.user, d.password)
 	}
 	response, err := d.client.Do(request)
-	var failed *url.Error
-	if errors.As(err, &failed) {
+	if failed, ok := errors.AsType[*url.Error](err); ok {
 		err = failed.Err // without the URL, whose query may hold a token
 	}
 	return response, devices.NetworkError("scraping "+request.URL.Host, err)

@@ -3,6 +3,7 @@ package snmp
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -30,9 +31,7 @@ func interfaces(n int) []gosnmp.SnmpPDU {
 func generic(t *testing.T, a *agent, given devices.Settings) *device {
 	t.Helper()
 	s := devices.Settings{"address": model.String(a.address()), "retries": model.Int64(0), "profile": model.String("plain")}
-	for name, v := range given {
-		s[name] = v
-	}
+	maps.Copy(s, given)
 	return open(t, Driver{Profiles: library(t, map[string]string{"plain": "kind: snmp\ntitle: Plain\n"})}, s)
 }
 

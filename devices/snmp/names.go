@@ -22,8 +22,7 @@ func CheckWith(mibs MIBs) profiles.Check {
 	translate := func(s *profiles.Source, key string) {
 		s.Rewrite(key, func(text string) string {
 			numbers, err := numbersOf(mibs, text)
-			var known *model.Error
-			if errors.As(err, &known) {
+			if known, ok := errors.AsType[*model.Error](err); ok {
 				s.Fault(key, known.Remedy, "%s", known.Detail)
 				return walkRoot.String() // any valid OID, so that the fault is reported once
 			}

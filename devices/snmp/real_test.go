@@ -242,9 +242,7 @@ func TestStoppedAgent(t *testing.T) {
 	var specs []devices.Spec
 	for id, s := range map[uint64]*snmpd{1: victim, 2: victim, 3: other, 4: other} {
 		given := devices.Settings{"interfaces": model.String("")}
-		for name, v := range asUsers[[]string{"version 2c", "authPriv, SHA-256 and AES"}[id%2]] {
-			given[name] = v
-		}
+		maps.Copy(given, asUsers[[]string{"version 2c", "authPriv, SHA-256 and AES"}[id%2]])
 		given["address"], given["profile"] = model.String(s.address), model.String("")
 		given[devices.SettingPollInterval], given[devices.SettingTimeout] = model.Duration(interval), model.Duration(timeout)
 		specs = append(specs, devices.Spec{ID: model.ContextID{Number: id}, Path: model.MustPath(fmt.Sprintf("/devices/d%d", id)), Kind: Kind, Settings: given})

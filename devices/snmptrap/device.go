@@ -53,8 +53,7 @@ func (d *device) open(ctx context.Context) (*socket, error) {
 }
 
 func (d *device) cannotListen(err error) error {
-	var known *model.Error
-	if errors.As(err, &known) {
+	if _, ok := errors.AsType[*model.Error](err); ok {
 		return err
 	}
 	e := &model.Error{Kind: model.KindUnavailable, Detail: "cannot listen on " + d.listen, Err: err}

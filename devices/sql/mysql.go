@@ -72,8 +72,7 @@ func (s *mysqlSession) signIn(ctx context.Context, t *target) error {
 
 // explain replaces the library's "invalid connection" with the cause.
 func (s *mysqlSession) explain(err error) error {
-	var reported *mysql.MySQLError
-	if errors.As(err, &reported) {
+	if reported, ok := errors.AsType[*mysql.MySQLError](err); ok {
 		return fmt.Errorf("%.200s (%d)", reported.Message, reported.Number)
 	}
 	if err == nil {

@@ -82,8 +82,8 @@ func (f *framing) next(data []byte, ended bool) (m message, n int) {
 // another.
 func (f *framing) line(data []byte, ended bool) (m message, n int) {
 	text, delimited := data, false
-	if end := bytes.IndexByte(data, '\n'); end >= 0 {
-		text, delimited = data[:end], true
+	if before, _, ok := bytes.Cut(data, []byte{'\n'}); ok {
+		text, delimited = before, true
 	}
 	if zero := bytes.IndexByte(text, 0); zero >= 0 && (zero+1 == len(data) || data[zero+1] == '<') {
 		text, delimited = data[:zero], true

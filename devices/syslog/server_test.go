@@ -4,6 +4,7 @@ import (
 	"context"
 	cryptotls "crypto/tls"
 	"fmt"
+	"maps"
 	"net"
 	"testing"
 	"time"
@@ -34,9 +35,7 @@ type server struct {
 func start(t testing.TB, given devices.Settings, between func(devices.Publisher) devices.Publisher) *server {
 	t.Helper()
 	settings := devices.Settings{"udp": model.String("127.0.0.1:1"), "timezone": model.String("UTC")}
-	for name, value := range given {
-		settings[name] = value
-	}
+	maps.Copy(settings, given)
 	resolved, err := devices.Resolve(devices.Complete(schema), settings)
 	if err != nil {
 		t.Fatal(err)

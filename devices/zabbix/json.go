@@ -130,8 +130,7 @@ func decodeJSON(reply string) (value any, err error) {
 	if strings.Count(reply, ",")+strings.Count(reply, "[")+strings.Count(reply, "{") > maxJSONValues {
 		return nil, fmt.Errorf("the reply has more than %d JSON values", maxJSONValues)
 	}
-	var syntax *json.SyntaxError
-	if errors.As(json.Unmarshal([]byte(reply), new(json.RawMessage)), &syntax) {
+	if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal([]byte(reply), new(json.RawMessage))); ok {
 		return nil, fmt.Errorf("byte %d of the reply: %w", syntax.Offset, syntax)
 	}
 	d := json.NewDecoder(strings.NewReader(reply))

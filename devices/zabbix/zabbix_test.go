@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"maps"
 	"net"
 	"slices"
 	"strings"
@@ -98,9 +99,7 @@ func open(t *testing.T, f *fake, profile string, more devices.Settings) *rig {
 	if profile != "" {
 		driver.Profiles, given["profile"] = devicetest.Profile(t, Check, "kind: zabbix\n"+profile), model.String("p")
 	}
-	for name, v := range more {
-		given[name] = v
-	}
+	maps.Copy(given, more)
 	settings, err := devices.Resolve(devices.Complete(schema), given)
 	if err != nil {
 		t.Fatal(err)

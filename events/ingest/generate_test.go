@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"strconv"
@@ -235,9 +236,7 @@ var levels = []struct {
 // otlpRecord makes a record, in both encodings.
 func (g *generator) otlpRecord(shared map[string]model.Value, source string) (wire []byte, text string, w wanted) {
 	w = wanted{source: source, name: "log", fields: map[string]model.Value{}}
-	for name, v := range shared {
-		w.fields[name] = v
-	}
+	maps.Copy(w.fields, shared)
 	var members []string
 	put := func(format string, args ...any) { members = append(members, fmt.Sprintf(format, args...)) }
 	w.time = 1700000000000000000 + g.Int64N(1e17)

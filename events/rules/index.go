@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"slices"
 	"strings"
 
 	"banyan/condition"
@@ -52,12 +53,7 @@ func (x *index) add(c *condition.Condition, r *activeRule) {
 }
 
 func seen(values []condition.TermValue, value condition.TermValue) bool {
-	for _, v := range values {
-		if v == value {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(values, value)
 }
 
 // forPart returns the index of an attribute, creating it if needed.

@@ -1,5 +1,7 @@
 package disk
 
+import "maps"
+
 import "math/rand/v2"
 
 // lossModel holds the random parameters of one power cut, which decide how much unsynced data
@@ -100,9 +102,7 @@ func (n *node) survive(m lossModel, reachable map[uint64]*node, used *int64) {
 	}
 	n.links++
 	n.names = map[string]*node{}
-	for name, to := range n.durableNames {
-		n.names[name] = to
-	}
+	maps.Copy(n.names, n.durableNames)
 	for _, name := range sorted(n.names) { // sorted, so that the result depends only on the seed
 		n.names[name].survive(m, reachable, used)
 	}

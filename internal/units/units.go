@@ -19,7 +19,7 @@ type unit struct {
 var table = sync.OnceValue(func() map[string]unit {
 	all := map[string]unit{}
 	add := func(quantity string, scale float64, spellings string) {
-		for _, name := range strings.Fields(spellings) {
+		for name := range strings.FieldsSeq(spellings) {
 			all[name] = unit{quantity: quantity, scale: scale}
 		}
 	}
@@ -29,8 +29,8 @@ var table = sync.OnceValue(func() map[string]unit {
 	}
 	prefixed := func(quantity string, scale float64, spellings, allowed string) {
 		add(quantity, scale, spellings)
-		for _, name := range strings.Fields(spellings) {
-			for _, prefix := range strings.Fields(allowed) {
+		for name := range strings.FieldsSeq(spellings) {
+			for prefix := range strings.FieldsSeq(allowed) {
 				add(quantity, scale*prefixes[prefix], prefix+name)
 			}
 		}
@@ -75,10 +75,10 @@ var table = sync.OnceValue(func() map[string]unit {
 	prefixed("bit/s", 8, "B/s By/s", data)
 	add("%", 1, "% percent")
 	add("K", 1, "K kelvin")
-	for _, name := range strings.Fields("°C ℃ degC Cel celsius") {
+	for name := range strings.FieldsSeq("°C ℃ degC Cel celsius") {
 		all[name] = unit{"K", 1, 273.15}
 	}
-	for _, name := range strings.Fields("°F ℉ degF fahrenheit") {
+	for name := range strings.FieldsSeq("°F ℉ degF fahrenheit") {
 		all[name] = unit{"K", 5.0 / 9, 459.67 * 5 / 9}
 	}
 	return all

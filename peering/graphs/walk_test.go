@@ -2,6 +2,7 @@ package graphs
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"testing"
 	"time"
@@ -362,9 +363,7 @@ func (n *node) newThing(path string) *thing {
 func (n *node) copyOf(t *thing) *thing {
 	c := *t
 	c.values = make(map[string]*value)
-	for name, v := range t.values {
-		c.values[name] = v
-	}
+	maps.Copy(c.values, t.values)
 	return &c
 }
 

@@ -64,10 +64,7 @@ const (
 
 // rate is the arrivals per second: the median of the 100 ms buckets in the middle half of the run.
 func (t *tally) rate(duration time.Duration) float64 {
-	n := int(duration / bucketTime)
-	if len(t.buckets) < n {
-		n = len(t.buckets)
-	}
+	n := min(len(t.buckets), int(duration/bucketTime))
 	middle := slices.Clone(t.buckets[n/4 : n-n/4])
 	if len(middle) == 0 {
 		return 0

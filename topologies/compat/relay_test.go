@@ -14,7 +14,7 @@ import (
 // samples lists variables of a simulator with their values, qualities and times.
 func (n *node) samples(path string) (list string, _ error) {
 	args := []string{"get", "--json"}
-	for _, name := range strings.Fields("all_bool all_int64 all_float64 all_string all_bytes all_time setpoint polls") {
+	for name := range strings.FieldsSeq("all_bool all_int64 all_float64 all_string all_bytes all_time setpoint polls") {
 		args = append(args, path+":"+name)
 	}
 	out, err := n.version.run(n.home, "", args...)

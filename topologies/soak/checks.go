@@ -198,7 +198,7 @@ func (w *world) checkCalls(ctx context.Context) {
 		if err != nil && !os.IsNotExist(err) {
 			w.progressf("%s: %s", m.name, err)
 		}
-		for _, word := range strings.Fields(string(raw)) {
+		for word := range strings.FieldsSeq(string(raw)) {
 			counted[i][word]++
 		}
 	}

@@ -20,8 +20,7 @@ import (
 
 // kindOf returns the kind of a node's error. fromNode is false if the error did not come from a node.
 func kindOf(err error) (kind model.ErrorKind, fromNode bool) {
-	var sent *connect.Error
-	if errors.As(err, &sent) {
+	if sent, ok := errors.AsType[*connect.Error](err); ok {
 		for _, detail := range sent.Details() {
 			if value, decodeErr := detail.Value(); decodeErr == nil {
 				if wire, ok := value.(*modelv1.Error); ok {

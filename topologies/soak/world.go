@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -150,12 +151,8 @@ func (l *link) join(ctx context.Context) error {
 		invite["role"] = "provider"
 		ofConsumer, ofProvider = redeem, invite
 	}
-	for name, text := range mount {
-		ofConsumer[name] = text
-	}
-	for name, text := range shown {
-		ofProvider[name] = text
-	}
+	maps.Copy(ofConsumer, mount)
+	maps.Copy(ofProvider, shown)
 	invitation, err := l.inviter.call(ctx, "/links", "invite", invite)
 	if err != nil {
 		return fmt.Errorf("inviting %s at %s: %w", l.joiner.name, l.inviter.name, err)

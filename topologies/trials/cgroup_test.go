@@ -101,7 +101,7 @@ func (c cgroup) delegateMemory(t *testing.T) {
 }
 
 func (c cgroup) moveAllTo(other cgroup) {
-	for _, pid := range strings.Fields(c.read("cgroup.procs")) {
+	for pid := range strings.FieldsSeq(c.read("cgroup.procs")) {
 		_ = other.write("cgroup.procs", pid) // it may have ended
 	}
 }

@@ -77,8 +77,7 @@ func (w *fullWriter) run(ctx context.Context, t *trial) {
 
 // answered is the error of a node.
 func answered(err error) *modelv1.Error {
-	var sent *connect.Error
-	if errors.As(err, &sent) {
+	if sent, ok := errors.AsType[*connect.Error](err); ok {
 		for _, detail := range sent.Details() {
 			if value, bad := detail.Value(); bad == nil {
 				if wire, is := value.(*modelv1.Error); is {

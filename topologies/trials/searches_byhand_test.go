@@ -202,7 +202,7 @@ func (q *asked) before(until model.Time) {
 func hasWords(message, text string) bool {
 	apart := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
 	has := strings.FieldsFunc(strings.ToLower(message), apart)
-	for _, part := range strings.Fields(strings.ToLower(text)) {
+	for part := range strings.FieldsSeq(strings.ToLower(text)) {
 		if strings.Contains(part, "-") && !strings.Contains(strings.ToLower(message), part) {
 			return false // a term with punctuation matches as written
 		}

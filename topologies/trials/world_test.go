@@ -3,6 +3,7 @@ package trials
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -194,9 +195,7 @@ func (o *outside) link(addresses string, with map[string]string) {
 	o.Helper()
 	token := o.call("hq", "/links", "invite", map[string]string{"name": "site", "role": "consumer", "mount": "/site", "addresses": addresses})["token"]
 	texts := map[string]string{"token": token, "name": "hq"}
-	for name, text := range with {
-		texts[name] = text
-	}
+	maps.Copy(texts, with)
 	o.call("site", "/links", "join", texts)
 }
 

@@ -93,7 +93,7 @@ func firstNonWestern(source []byte) int {
 		return at >= 0 && at < len(source) && unicode.IsLetter(charmap.Windows1252.DecodeByte(source[at]))
 	}
 	run := 0
-	for i := 0; i < len(source); i++ {
+	for i := range source {
 		if source[i] < utf8.RuneSelf {
 			run = 0
 			continue

@@ -74,8 +74,7 @@ func fetchCluster(ctx context.Context, c *cli.Invocation) (*cli.ClusterStatus, e
 	}
 	defer stop()
 	status, err := client.ClusterStatus(ctx)
-	var e *model.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*model.Error](err); ok {
 		unreachable := e.Kind == model.KindUnavailable && e.Remedy == client.Target.Hint
 		if e.Kind == model.KindTimeout || unreachable {
 			e.Remedy = "on a member's server, `banyan cluster status --dir DIR` works without the API"

@@ -305,13 +305,11 @@ func (client *Client) unreachable(err error) *model.Error {
 		e.Detail += ": " + name.Error()
 		e.Remedy = "check the host name"
 	default:
-		var sent *connect.Error
-		var inner *url.Error
 		cause := err
-		if errors.As(err, &sent) {
+		if sent, ok := errors.AsType[*connect.Error](err); ok {
 			cause = sent.Unwrap()
 		}
-		if errors.As(cause, &inner) {
+		if inner, ok := errors.AsType[*url.Error](cause); ok {
 			cause = inner.Err
 		}
 		e.Detail += ": " + cause.Error()

@@ -95,8 +95,7 @@ func ExitCode(err error) int {
 func Report(w io.Writer, err error) int { return reportWithHint(w, err, "") }
 
 func reportWithHint(w io.Writer, err error, hint string) int {
-	var problems yamlfile.Problems
-	if errors.As(err, &problems) {
+	if problems, ok := errors.AsType[yamlfile.Problems](err); ok {
 		for _, problem := range problems { // one per line, in the compiler format that editors can jump to
 			_, _ = fmt.Fprintln(w, Clean(problem.String()))
 		}
@@ -111,8 +110,7 @@ func reportWithHint(w io.Writer, err error, hint string) int {
 		}
 		err = model.Errorf(model.KindInvalid, "%s has %d %s", what, len(problems), mistakes)
 	}
-	var refused Refusals
-	if errors.As(err, &refused) {
+	if refused, ok := errors.AsType[Refusals](err); ok {
 		for _, line := range refused.Lines {
 			_, _ = fmt.Fprintln(w, Clean(line))
 		}

@@ -23,8 +23,7 @@ var synonyms = map[string][]string{
 // reveal whether a context is hidden or does not exist.
 func hintFor(cmd *cobra.Command, err error) string {
 	args := cmd.Flags().Args()
-	var usage UsageError
-	if errors.As(err, &usage) {
+	if usage, ok := errors.AsType[UsageError](err); ok {
 		return usageHint(cmd, args, usage.Text)
 	}
 

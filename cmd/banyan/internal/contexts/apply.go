@@ -113,8 +113,7 @@ applied and the command reports the conflict.
 // Plan reads a file and compares it with the node.
 func Plan(ctx context.Context, c *cli.Invocation, name string, f *ApplyFlags) (context.Context, *cli.Client, *settings.Plan, func(), error) {
 	refuse := func(err error) (context.Context, *cli.Client, *settings.Plan, func(), error) {
-		var problems yamlfile.Problems
-		if errors.As(err, &problems) {
+		if problems, ok := errors.AsType[yamlfile.Problems](err); ok {
 			err = &model.Error{Kind: model.KindInvalid, Detail: "the settings file", Err: problems}
 		}
 		return ctx, nil, nil, nil, err

@@ -50,7 +50,7 @@ func (t *template) tableOf(n *node, items []*node) (*scope, error) {
 	}
 	o.steps = slices.DeleteFunc(o.steps, step.passive)
 	s := &scope{draft: t.draft(o.kind), names: names{}, maxPoints: profiles.MaxColumns - 1, macros: map[string]*point{}, factors: map[string]*point{}} // one is for the index
-	for _, name := range strings.Fields(keywords) {
+	for name := range strings.FieldsSeq(keywords) {
 		s.names[name] = true
 	}
 	s.keys.text("title", shorten(cmp.Or(n.get("name"), "Table"), 120))

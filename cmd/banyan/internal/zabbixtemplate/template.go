@@ -191,7 +191,7 @@ func (t *template) draft(kind string) *draft {
 	if t.drafts[kind] == nil {
 		d := &draft{kind: kind, tableNames: names{}, checkNames: names{}}
 		d.device = &scope{draft: d, names: names{}, maxPoints: profiles.MaxPoints}
-		for _, name := range strings.Fields(reserved) {
+		for name := range strings.FieldsSeq(reserved) {
 			d.device.names[name], d.tableNames[name] = true, true
 		}
 		for _, c := range profiles.StandardChecks() { // a check with a standard name would inherit its thresholds and delay

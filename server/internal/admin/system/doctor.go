@@ -53,8 +53,7 @@ func (n *System) doctor(ctx context.Context, by access.Principal, _ controller.A
 
 // Examine runs all checks. It names only the links and devices that the caller may see.
 func (n *System) Examine(ctx context.Context, by access.Principal) []doctor.Finding {
-	var stalled *model.Error
-	if errors.As(n.Disk.Stalled(), &stalled) { // the other checks could hang too
+	if stalled, ok := errors.AsType[*model.Error](n.Disk.Stalled()); ok { // the other checks could hang too
 		return []doctor.Finding{doctor.Found("disk", doctor.Failed, stalled.Remedy, "%s", stalled.Detail)}
 	}
 	now := n.Now()

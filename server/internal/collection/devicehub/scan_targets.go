@@ -26,8 +26,7 @@ func parseTargets(list string) ([]*target, error) {
 	seen := map[string]*target{}
 	for i, entry := range splitList(list) {
 		expanded, err := expand(entry)
-		var refusal *model.Error
-		if errors.As(err, &refusal) { // the entry is not quoted, because it may hold a password
+		if refusal, ok := errors.AsType[*model.Error](err); ok { // the entry is not quoted, because it may hold a password
 			refusal.Detail = fmt.Sprintf("entry %d of the list: %s", i+1, refusal.Detail)
 		}
 		if err != nil {

@@ -26,8 +26,7 @@ func (c *Cluster) checks(ctx context.Context, _ access.Principal) []doctor.Findi
 // Examine checks the cluster of a member's directory by asking the members, so it needs no leader.
 // It finds nothing for a single node.
 func Examine(ctx context.Context, dir string) []doctor.Finding {
-	var lost *model.Error
-	if errors.As(failover.CheckSingle(dir), &lost) {
+	if lost, ok := errors.AsType[*model.Error](failover.CheckSingle(dir)); ok {
 		return []doctor.Finding{doctor.Found(checkName, doctor.Failed, lost.Remedy, "%s", lost.Detail)}
 	}
 	if !failover.IsMember(dir) {

@@ -194,8 +194,7 @@ func ProblemOfRow(row *store.Ledger) *model.Error {
 	if err := proto.Unmarshal(row.Problem, &wire); err != nil {
 		return model.Errorf(model.KindCorrupt, "the stored error cannot be read")
 	}
-	var e *model.Error
-	if errors.As(proto.ToError(&wire), &e) {
+	if e, ok := errors.AsType[*model.Error](proto.ToError(&wire)); ok {
 		return e
 	}
 	return nil

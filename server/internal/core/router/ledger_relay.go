@@ -158,8 +158,7 @@ func (l *requestQueue) PrincipalOf(ctx context.Context, row *store.Ledger) (acce
 
 // asError converts any error to a model.Error.
 func asError(err error) *model.Error {
-	var e *model.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*model.Error](err); ok {
 		return e
 	}
 	return &model.Error{Kind: model.KindOf(err), Err: err}

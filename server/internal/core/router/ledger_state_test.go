@@ -1,6 +1,7 @@
 package router
 
 import (
+	"maps"
 	"math/rand/v2"
 	"testing"
 
@@ -31,9 +32,7 @@ type ownerState struct {
 
 func (s ownerState) clone() ownerState {
 	begins := map[uint64]uint64{}
-	for epoch, first := range s.begins {
-		begins[epoch] = first
-	}
+	maps.Copy(begins, s.begins)
 	s.begins = begins
 	return s
 }

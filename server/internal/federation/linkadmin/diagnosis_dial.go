@@ -104,8 +104,7 @@ func (e *linkExplainer) howToChange(r *peering.Reach) string {
 
 // splitError splits an error into its message and its hint.
 func splitError(err error) (what, remedy string) {
-	var known *model.Error
-	if errors.As(err, &known) {
+	if known, ok := errors.AsType[*model.Error](err); ok {
 		bare := *known
 		bare.Remedy, bare.Op = "", ""
 		return strings.TrimPrefix(bare.Error(), ": "), known.Remedy

@@ -52,8 +52,7 @@ func toAPI(log hclog.Logger, err error) error {
 	if err == nil {
 		return nil
 	}
-	var already *connect.Error
-	if errors.As(err, &already) {
+	if _, ok := errors.AsType[*connect.Error](err); ok {
 		return err
 	}
 	wire := proto.FromError(err)

@@ -145,8 +145,7 @@ func codeName(err error) string {
 	if err == nil {
 		return "ok"
 	}
-	var sent *connect.Error
-	if errors.As(err, &sent) {
+	if sent, ok := errors.AsType[*connect.Error](err); ok {
 		return sent.Code().String()
 	}
 	return connect.Code(proto.Code(err)).String()

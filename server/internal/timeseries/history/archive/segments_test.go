@@ -333,7 +333,7 @@ func TestDamageIsAGap(t *testing.T) {
 
 // expectTrueRollups checks that each hour that differs from the model says so.
 func (f *fleet) expectTrueRollups() {
-	for i := 0; i < fleetSize; i++ {
+	for i := range fleetSize {
 		all, now := f.points(i), f.now()
 		hours, err := f.Read(f.t.Context(), f.keys[i], Range{From: f.began, Until: now, Step: Hour})
 		f.must(err)

@@ -29,9 +29,9 @@ type List []Run
 
 // Find returns the run of an ID, or a run without frames.
 func (l List) Find(id int64) (Run, bool) {
-	for i := len(l) - 1; i >= 0; i-- { // nearly always the last
-		if l[i].ID == id {
-			return l[i], true
+	for _, v := range slices.Backward(l) { // nearly always the last
+		if v.ID == id {
+			return v, true
 		}
 	}
 	return Run{ID: id}, false
