@@ -49,8 +49,8 @@ func TestHeavyNarrowingReachesWhatWasSaved(t *testing.T) {
 		t.Fatal(err)
 	}
 	sumIs("7")
-	if stored := n.berlin.read("/models/m:principal"); strings.Contains(stored, "vault") || strings.Contains(stored, `"link"`) {
-		t.Errorf("the author names a hidden device, or has the export's rights under an older leader: %s", stored)
+	if stored := n.berlin.read("/models/m:principal"); strings.Contains(stored, "vault") || !strings.Contains(stored, `"author"`) {
+		t.Errorf("the author names a hidden device, or lacks the key to their restriction: %s", stored)
 	}
 
 	n.hq.set("/users/eva", auth.SettingRules, auth.RulesValue(without("vault", "c")))

@@ -15,7 +15,7 @@ import (
 	"banyan/server"
 )
 
-// narrowTiers has three consumers of north: one gets all, one only berlin's pump, and one nothing of berlin.
+// narrowTiers has three consumers of north: one gets all, one only berlin's pump without its alerts, and one nothing of berlin.
 const narrowTiers = `
 network: narrow
 nodes:
@@ -27,7 +27,7 @@ nodes:
 links:
   - {provider: berlin, consumer: north, dials: provider, export: {paths: ["/devices/**"]}, mount: /berlin}
   - {provider: north, consumer: hq, dials: provider, export: {paths: ["/**"]}, mount: /north}
-  - {provider: north, consumer: vendor, dials: provider, export: {paths: ["/berlin/devices/**"]}, mount: /north}
+  - {provider: north, consumer: vendor, dials: provider, export: {paths: ["/berlin/devices/**"], related: false}, mount: /north}
   - {provider: north, consumer: other, dials: provider, export: {paths: ["/system"]}, mount: /north}
 `
 

@@ -1,6 +1,7 @@
 package topologies
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -36,7 +37,13 @@ func TestRoleDistribution(t *testing.T) {
 	if err := admin.set(t.Context(), path, "poll_interval", model.Duration(time.Second)); model.KindOf(err) != model.KindDenied {
 		t.Errorf("setting through the reporting server: %v", err)
 	}
-	if list, err := admin.Tree.List(t.Context(), &apiv1.ListRequest{Path: "/monitored"}); err != nil || len(list.GetEntries()) != 1 {
-		t.Errorf("what is not exported: %v, %v", list.GetEntries(), err)
+	list, err := admin.Tree.List(t.Context(), &apiv1.ListRequest{Path: "/monitored"})
+	noError(t, err)
+	var exported []string
+	for _, entry := range list.GetEntries() {
+		exported = append(exported, entry.GetPath())
+	}
+	if !slices.Equal(exported, []string{"/monitored/alerts", "/monitored/devices"}) {
+		t.Errorf("want only the devices and their alerts: %v", exported)
 	}
 }
