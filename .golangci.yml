@@ -50,6 +50,12 @@ linters:
       # Close, Flush and the like, on what was only read, and printing to
       # standard output: errcheck is for results that decide something.
       - std-error-handling
+    rules:
+      # Recovery keys that users hold are X25519, and age cannot encrypt to one of those and to a
+      # post-quantum key at once. Other keys would be a new format of backups.
+      - path: ^backup/
+        linters: [staticcheck]
+        text: "SA1019: .*X25519"
 
 issues:
   # All findings, not the first fifty.

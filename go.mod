@@ -41,7 +41,7 @@ require (
 	github.com/netsampler/goflow2/v2 v2.2.7
 	github.com/oapi-codegen/runtime v1.11.1
 	github.com/parquet-go/parquet-go v0.34.2
-	github.com/pion/dtls/v3 v3.1.16
+	github.com/pion/dtls/v4 v4.0.5
 	github.com/pires/go-proxyproto v0.16.0
 	github.com/plgd-dev/go-coap/v3 v3.10.0
 	github.com/pquerna/otp v1.5.0
@@ -128,9 +128,9 @@ require (
 	github.com/parquet-go/bitpack v1.1.1 // indirect
 	github.com/parquet-go/jsonlite v1.5.7 // indirect
 	github.com/pierrec/lz4/v4 v4.2.1 // indirect
-	github.com/pion/dtls/v4 v4.0.3 // indirect
+	github.com/pion/dtls/v3 v3.1.16 // indirect
 	github.com/pion/logging v0.2.4 // indirect
-	github.com/pion/transport/v5 v5.1.6 // indirect
+	github.com/pion/transport/v5 v5.1.7 // indirect
 	github.com/power-devops/perfstat v0.0.0-20260916203055-22a1a467d9f0 // indirect
 	github.com/prometheus/client_model v0.6.3 // indirect
 	github.com/prometheus/procfs v0.22.0 // indirect

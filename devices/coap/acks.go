@@ -42,7 +42,7 @@ func newAcks(wait time.Duration) *acks {
 func (a *acks) process(m *pool.Message, conn *client.Conn, handle config.HandlerFunc[*client.Conn]) {
 	// The library starts another reader when one is busy. The handler of an older notification could
 	// then finish last, and cancel the follow-up of a newer one.
-	defer a.tokens.Lock(m.Token().Hash()).Unlock()
+	defer a.tokens.Lock(string(m.Token())).Unlock()
 
 	id := m.MessageID()
 	conn.ProcessReceivedMessageWithHandler(m, func(w *responsewriter.ResponseWriter[*client.Conn], m *pool.Message) {

@@ -15,8 +15,9 @@ import (
 	"banyan/devices"
 	"banyan/egress"
 
-	"github.com/pion/dtls/v3"
-	dtlsnet "github.com/pion/dtls/v3/pkg/net"
+	"github.com/pion/dtls/v4"
+	"github.com/pion/dtls/v4/pkg/crypto/ciphersuite"
+	"github.com/pion/dtls/v4/pkg/protocol"
 	coapdtls "github.com/plgd-dev/go-coap/v3/dtls"
 	"github.com/plgd-dev/go-coap/v3/options"
 	"github.com/plgd-dev/go-coap/v3/udp"
@@ -67,9 +68,10 @@ func pskOptions(identity, text string) ([]dtls.ClientOption, error) {
 		return nil, devices.BadSetting("psk", "set it together with psk_identity")
 	}
 	return []dtls.ClientOption{
-		dtls.WithPSK(func([]byte) ([]byte, error) { return key, nil }), dtls.WithPSKIdentityHint([]byte(identity)),
-		dtls.WithCipherSuites(dtls.TLS_PSK_WITH_AES_128_GCM_SHA256, dtls.TLS_PSK_WITH_AES_128_CCM, dtls.TLS_PSK_WITH_AES_128_CCM_8,
-			dtls.TLS_PSK_WITH_AES_128_CBC_SHA256),
+		dtls.WithPSK(func() ([]dtls.PSK, error) { return []dtls.PSK{{Identity: []byte(identity), Key: key}}, nil }, nil),
+		dtls.WithMaxVersion(protocol.Version1_2),
+		dtls.WithCipherSuites(ciphersuite.TLS_PSK_WITH_AES_128_GCM_SHA256, ciphersuite.TLS_PSK_WITH_AES_128_CCM, ciphersuite.TLS_PSK_WITH_AES_128_CCM_8,
+			ciphersuite.TLS_PSK_WITH_AES_128_CBC_SHA256),
 	}, nil
 }
 
@@ -81,7 +83,7 @@ func certificateOptions(s devices.Settings, host string) ([]dtls.ClientOption, e
 		return nil, err
 	}
 	list := []dtls.ClientOption{
-		dtls.WithServerName(host), dtls.WithInsecureSkipVerify(true),
+		dtls.WithMaxVersion(protocol.Version1_2), dtls.WithServerName(host), dtls.WithInsecureSkipVerify(true),
 		dtls.WithVerifyPeerCertificate(func(raw [][]byte, _ [][]*x509.Certificate) error {
 			var state tls.ConnectionState
 			for _, der := range raw {
@@ -96,9 +98,9 @@ func certificateOptions(s devices.Settings, host string) ([]dtls.ClientOption, e
 			}
 			return config.VerifyConnection(state)
 		}),
-		dtls.WithCipherSuites(dtls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, dtls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,
-			dtls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, dtls.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,
-			dtls.TLS_ECDHE_ECDSA_WITH_AES_128_CCM, dtls.TLS_ECDHE_ECDSA_WITH_AES_128_CCM_8),
+		dtls.WithCipherSuites(ciphersuite.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, ciphersuite.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,
+			ciphersuite.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, ciphersuite.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,
+			ciphersuite.TLS_ECDHE_ECDSA_WITH_AES_128_CCM, ciphersuite.TLS_ECDHE_ECDSA_WITH_AES_128_CCM_8),
 	}
 	if config.GetClientCertificate != nil {
 		list = append(list, dtls.WithGetClientCertificate(func(*dtls.CertificateRequestInfo) (*tls.Certificate, error) { return config.GetClientCertificate(nil) }))
@@ -121,7 +123,7 @@ func (t *target) dial(ctx context.Context, held *acks) (*client.Conn, error) {
 	if t.dtls == nil {
 		return udp.Client(socket.(*net.UDPConn), common...), nil //nolint:forcetypeassert // it was dialled as UDP
 	}
-	secure, err := dtls.ClientWithOptions(dtlsnet.PacketConnFromConn(socket), socket.RemoteAddr(), t.dtls...)
+	secure, err := dtls.Client(connected{socket}, socket.RemoteAddr(), t.dtls...)
 	if err == nil {
 		if err = secure.HandshakeContext(ctx); err != nil {
 			_ = secure.Close()
@@ -131,8 +133,18 @@ func (t *target) dial(ctx context.Context, held *acks) (*client.Conn, error) {
 		_ = socket.Close()
 		return nil, devices.NetworkError("the DTLS handshake with "+t.endpoint.String(), err)
 	}
-	return coapdtls.Client(secure, common...), nil
+	return coapdtls.ClientV4(secure, common...), nil
 }
+
+// connected lets DTLS use a socket that has been dialled, on which WriteTo would fail.
+type connected struct{ net.Conn }
+
+func (c connected) ReadFrom(b []byte) (int, net.Addr, error) {
+	n, err := c.Read(b)
+	return n, c.RemoteAddr(), err
+}
+
+func (c connected) WriteTo(b []byte, _ net.Addr) (int, error) { return c.Write(b) }
 
 // retransmit runs the library's periodic check every 250 ms. With the default of 4 s, a lost datagram
 // would not be sent again within the default timeout of a poll.
