@@ -17,7 +17,7 @@ import (
 func packed(t *testing.T, megabytes int) []byte {
 	t.Helper()
 	var one bytes.Buffer
-	w := gzip.NewWriter(&one)
+	w, _ := gzip.NewWriterLevel(&one, gzip.BestCompression) // the level is valid
 	if _, err := w.Write(make([]byte, 1<<20)); err != nil {
 		t.Fatal(err)
 	}

@@ -52,7 +52,7 @@ func TestErrorsHavePositions(t *testing.T) {
 		"{}":                        "t.json:1: expected a list",
 		"[{},\nnull]":               "t.json:2: a group cannot be null",
 		"[{},\n\n{\"target\": []}]": `t.json:3: json: unknown field "target"`,
-		`[{"labels": {"a": 1}}]`:    "t.json:1: group.labels cannot be a number",
+		`[{"labels": {"a": 1}}]`:    "t.json:1: group.labels.a cannot be a number",
 		`[{"targets": [` + many.String() + `"x"]}]`:                  "t.json:1: there are more than 5000",
 		strings.Repeat(" ", MaxBytes) + "[]":                         "t.json has more than",
 		"# none\n":                                                   "t.yaml:1:1: the file is empty",
