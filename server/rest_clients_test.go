@@ -41,7 +41,7 @@ func TestTypeScriptClient(t *testing.T) {
 	}
 	compiler := filepath.Join(folder, "node_modules", ".bin", "tsc")
 	if _, err := os.Stat(compiler); err != nil {
-		t.Fatalf("%v: `make clients/typescript/node_modules/.package-lock.json` installs it; it needs the Debian packages nodejs and npm", err)
+		t.Fatalf("%v: `make clients/typescript/node_modules/.package-lock.json` installs it; it needs Node.js", err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
@@ -61,7 +61,7 @@ func TestTypeScriptClient(t *testing.T) {
 	if err := os.WriteFile(roots, pem, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	command := exec.CommandContext(ctx, "node", "--test", filepath.Join(folder, "dist", "test"))
+	command := exec.CommandContext(ctx, "node", "--test", "--test-reporter=tap", filepath.Join(folder, "dist", "test", "*.js"))
 	command.Env = append(os.Environ(), "NODE_EXTRA_CA_CERTS="+roots,
 		"BANYAN_HQ="+hq.url(), "BANYAN_HQ_PASSWORD="+hq.password, "BANYAN_BERLIN="+berlin.url(), "BANYAN_BERLIN_PASSWORD="+berlin.password)
 	out, err := command.CombinedOutput()
@@ -77,7 +77,7 @@ func TestDocumentIsValid(t *testing.T) {
 	folder := filepath.Join("..", "clients", "typescript")
 	validator := filepath.Join("node_modules", ".bin", "redocly")
 	if _, err := os.Stat(filepath.Join(folder, validator)); err != nil {
-		t.Fatalf("%v: `make clients/typescript/node_modules/.package-lock.json` installs it; it needs the Debian packages nodejs and npm", err)
+		t.Fatalf("%v: `make clients/typescript/node_modules/.package-lock.json` installs it; it needs Node.js", err)
 	}
 	n := startNode(t)
 	document := filepath.Join(t.TempDir(), "openapi.json")

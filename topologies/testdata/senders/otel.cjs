@@ -1,7 +1,6 @@
 // A service that records its orders with the OpenTelemetry SDK, and shuts down. It fails if the SDK
 // reports an error. The environment configures the SDK.
-const { diag, DiagLogLevel, metrics, trace } = require('@opentelemetry/api')
-const { logs } = require('@opentelemetry/api-logs')
+const { diag, DiagLogLevel, logs, metrics, trace } = require('@opentelemetry/api')
 const { NodeSDK } = require('@opentelemetry/sdk-node')
 
 function fail(...why) {
