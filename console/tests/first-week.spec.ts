@@ -194,7 +194,7 @@ test('plan maintenance every week, and end it this time only', async () => {
   expect(await net.at('depot', 'maintenance')).toContain('recurring');
   await button(page, 'End the maintenance of Shop').click();
   await expect(page.getByLabel('This time only')).toHaveCount(0);
-  await submit(page, 'End maintenance');
+  await submit(page, 'End maintenance for good');
   await expect(window).toHaveCount(0);
 });
 

@@ -74,10 +74,12 @@
       uptime && `up ${display(uptime.value, uptime.type, uptime.unit)}`,
     ].filter(Boolean),
   );
+
+  const SEPARATOR = '\u00a0· '; // a line breaks only after the dot
 </script>
 
 <p class="soft identity">
-  {#each facts as fact, i (i)}{#if i}<span aria-hidden="true">&nbsp;·&#32;</span>{/if}<bdi>{fact}</bdi>{/each}
+  {#each facts as fact, i (i)}{#if i}<span aria-hidden="true">{SEPARATOR}</span>{/if}<bdi>{fact}</bdi>{/each}
 </p>
 
 <style>
