@@ -76,6 +76,9 @@ test('add 30 websites, and see one fail', async ({ own, alice: page }) => {
   await page.setViewportSize({ width: 1360, height: 900 });
   await go(page, `devices?context=${path}`);
   const panel = page.getByRole('complementary', { name: 'Context' });
+  await expect(panel).toContainText('the status is 503');
+  await expect(panel).not.toContainText('The database is full');
+  await own.at('hq', 'set', `${path}:quote_errors`, 'true');
   await expect(panel).toContainText('the page says "The database is full"');
   for (const tab of await panel.getByRole('navigation', { name: 'Parts' }).getByRole('link').all())
     await expect(tab).toBeInViewport({ ratio: 1 });
