@@ -34,6 +34,7 @@ var unfuzzed = map[string]string{
 	"cmd/banyan/internal/admin.readSecrets":          "takes the whole text of a file as a secret",
 	"cmd/banyan/internal/admin.readKeyFile":          "reads a file as text for backup.ParseKey",
 	"cmd/banyan/internal/contexts.readSecretsFile":   "reads a file for settings.ReadSecrets, which is fuzzed",
+	"devices/coap.connected.ReadFrom":                "passes a datagram on to the DTLS library, and decodes nothing",
 	"devices/devicetest.suite.read":                  "reads test cases that lie beside it",
 	"devices/modbus.device.readBack":                 "compares what was sent with an answer that the fuzzed decoders have read",
 	"failover/failovertest.ParseConfirmation":        "reads the ledger of a test",
