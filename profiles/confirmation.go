@@ -47,7 +47,7 @@ func (p *parser) checkPulses(point *Point, at *yaml.Node) {
 }
 
 func (p *parser) confirmWithin(e yamlfile.Entry, text string) time.Duration {
-	within, err := time.ParseDuration(text)
+	within, err := model.ParseDuration(text)
 	if err != nil || within <= 0 || within > maxConfirmWithin {
 		p.Add(yamlfile.MarkOf(e.Value), "write a duration of at most 5m, like 20s", "confirm_within cannot be %.80q", text)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"banyan/internal/invalid"
+	"banyan/model"
 )
 
 // Effects are the faults active on a Line at one moment. The zero value means none.
@@ -116,9 +117,9 @@ func (e *Effects) parseWord(word string) error {
 	case "refuse":
 		e.Refuse = true
 	case "delay":
-		e.Delay, err = time.ParseDuration(value)
+		e.Delay, err = model.ParseDuration(value)
 	case "jitter":
-		e.Jitter, err = time.ParseDuration(value)
+		e.Jitter, err = model.ParseDuration(value)
 	case "rate":
 		e.Rate, err = parseRate(value)
 	case "loss":

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"banyan/internal/invalid"
+	"banyan/model"
 )
 
 // Plan is a schedule of faults. It is a pure function of the time since its start.
@@ -112,9 +113,9 @@ func parseStep(line string) (Step, error) {
 		var err error
 		switch name {
 		case "after":
-			s.After, err = time.ParseDuration(value)
+			s.After, err = model.ParseDuration(value)
 		case "for":
-			s.For, err = time.ParseDuration(value)
+			s.For, err = model.ParseDuration(value)
 		case "repeat":
 			s.Repeat, err = strconv.Atoi(value)
 		default:

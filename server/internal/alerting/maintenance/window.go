@@ -26,12 +26,8 @@ type Window struct {
 // Parse reads the window at a path from its settings.
 func Parse(path model.Path, get func(string) model.Value) (w *Window, err error) {
 	w = &Window{Path: path}
-	for i, text := range controller.SplitList(get("paths").Text()) {
-		pattern, err := model.ParsePattern(text)
-		if err != nil {
-			return nil, invalid.Setting("paths", "write it like /devices/hall-a or /sites/*/devices/ups", "item %d: %v", i+1, err)
-		}
-		w.patterns = append(w.patterns, pattern)
+	if w.patterns, err = controller.ParsePatterns("paths", get("paths").Text()); err != nil {
+		return nil, err
 	}
 	if principal := get(runas.SettingPrincipal).Text(); principal != "" {
 		if w.author, err = runas.Parse(principal); err != nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/internal/invalid"
+	"banyan/model"
 	"banyan/server/internal/alerting/notify/message"
 )
 
@@ -31,7 +32,7 @@ func parseRateLimit(text string) (rateLimit, error) {
 	}
 	before, after, _ := strings.Cut(text, "/")
 	count, badCount := strconv.Atoi(strings.TrimSpace(before))
-	period, badPeriod := time.ParseDuration(strings.TrimSpace(after))
+	period, badPeriod := model.ParseDuration(strings.TrimSpace(after))
 	countInRange := count >= 1 && count <= maxRate
 	periodInRange := period >= time.Second && period <= 24*time.Hour
 	switch {

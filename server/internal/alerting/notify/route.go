@@ -76,10 +76,10 @@ func newRoute(path string, get settings) (*route, error) {
 		}
 	}
 
-	if r.paths, err = parsePatterns(settingPaths, get(settingPaths).Text()); err != nil {
+	if r.paths, err = controller.ParsePatterns(settingPaths, get(settingPaths).Text()); err != nil {
 		return nil, err
 	}
-	if r.definitions, err = parsePatterns(settingDefinitions, get(settingDefinitions).Text()); err != nil {
+	if r.definitions, err = controller.ParsePatterns(settingDefinitions, get(settingDefinitions).Text()); err != nil {
 		return nil, err
 	}
 	if r.tags, err = tags.ParseSelector(get(settingTags).Text()); err != nil {
@@ -110,25 +110,13 @@ func (r *route) setChannels(get settings) (err error) {
 	return err
 }
 
-func parsePatterns(setting, text string) ([]model.Pattern, error) {
-	var patterns []model.Pattern
-	for _, item := range controller.SplitList(text) {
-		pattern, err := model.ParsePattern(item)
-		if err != nil {
-			return nil, invalid.Setting(setting, "write patterns like /devices/* or /sites/**", "at character %d: %v", strings.Index(text, item)+1, err)
-		}
-		patterns = append(patterns, pattern)
-	}
-	return patterns, nil
-}
-
 // parseSteps reads "15m /channels/oncall, 1h /channels/boss".
 func parseSteps(text string) ([]paging.Step, error) {
 	const hint = "write it like 15m /channels/oncall, 1h /channels/boss"
 	var steps []paging.Step
 	for i, item := range controller.SplitList(text) {
 		words := strings.Fields(item)
-		after, err := time.ParseDuration(words[0])
+		after, err := model.ParseDuration(words[0])
 		if err != nil || after <= 0 || len(words) != 2 {
 			return nil, invalid.Setting(settingEscalate, hint, "step %d: expected a duration and a channel, not %.60q", i+1, item)
 		}

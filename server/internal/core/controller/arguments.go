@@ -6,6 +6,7 @@ import (
 
 	"banyan/access"
 	"banyan/doctor"
+	"banyan/internal/invalid"
 	"banyan/model"
 )
 
@@ -62,3 +63,16 @@ func FindingsTable(found []doctor.Finding) model.Value {
 // SystemCall implements a function of /system. Each module declares its functions in a list, which
 // the system module adds to the node's schema and maps to these calls by name.
 type SystemCall func(ctx context.Context, by access.Principal, given Arguments) ([]model.Argument, error)
+
+// ParsePatterns reads the value of a setting that lists path patterns, separated by commas.
+func ParsePatterns(setting, list string) ([]model.Pattern, error) {
+	var patterns []model.Pattern
+	for _, item := range SplitList(list) {
+		pattern, err := model.ParsePattern(item)
+		if err != nil {
+			return nil, invalid.Setting(setting, "write patterns like /devices/* or /sites/**", "at character %d: %v", strings.Index(list, item)+1, err)
+		}
+		patterns = append(patterns, pattern)
+	}
+	return patterns, nil
+}

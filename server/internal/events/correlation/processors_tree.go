@@ -17,11 +17,11 @@ import (
 func addressTable(in controller.View, patterns string) (*model.Table, error) {
 	table := &model.Table{Columns: []model.Column{{Name: "address", Type: model.TypeString}, {Name: "context", Type: model.TypeRef}, {Name: "label", Type: model.TypeString}}}
 	rows := map[string][]model.Value{}
-	for _, text := range controller.SplitList(patterns) {
-		pattern, err := model.ParsePattern(text)
-		if err != nil {
-			return nil, err
-		}
+	parsed, err := controller.ParsePatterns("contexts", patterns)
+	if err != nil {
+		return nil, err
+	}
+	for _, pattern := range parsed {
 		in.Walk(pattern.Prefix(), pattern.MayMatchBelow, func(c *tree.Context) bool {
 			host := hostOf(cmp.Or(c.SettingNamed("address").Text(), c.SettingNamed("host").Text(), c.SettingNamed("url").Text()))
 			if host == "" || !pattern.Matches(c.Path) {

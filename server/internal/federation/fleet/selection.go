@@ -26,17 +26,12 @@ var AllSites = Selection{sites: []model.Pattern{model.Everything, model.MustPatt
 
 // NewSelection takes patterns that are separated by commas, and a selector of tags.
 func NewSelection(sites, siteTags string) (s Selection, err error) {
-	const sitesHint = "write patterns like /sites/* or /regions/*/sites/*"
 	s.text = sites + "\n" + siteTags
-	for _, text := range controller.SplitList(sites) {
-		pattern, err := model.ParsePattern(text)
-		if err != nil {
-			return s, invalid.Setting(settingSites, sitesHint, "%s", err.Error())
-		}
-		s.sites = append(s.sites, pattern)
+	if s.sites, err = controller.ParsePatterns(settingSites, sites); err != nil {
+		return s, err
 	}
 	if len(s.sites) == 0 {
-		return s, invalid.Setting(settingSites, sitesHint, "no sites are named")
+		return s, invalid.Setting(settingSites, "write patterns like /sites/* or /regions/*/sites/*", "no sites are named")
 	}
 
 	if s.tags, err = tags.ParseSelector(siteTags); err != nil {

@@ -120,12 +120,8 @@ func ReadExport(name string, setting func(string) model.Value) (access.Export, m
 	if e.Right, err = model.ParseRight(setting(SettingRight).Text()); err != nil {
 		return e, model.Root, err
 	}
-	for _, text := range controller.SplitList(setting(SettingPaths).Text()) {
-		pattern, err := model.ParsePattern(text)
-		if err != nil {
-			return e, model.Root, err
-		}
-		e.Paths = append(e.Paths, pattern)
+	if e.Paths, err = controller.ParsePatterns(SettingPaths, setting(SettingPaths).Text()); err != nil {
+		return e, model.Root, err
 	}
 	root, err := model.ParsePath(setting(SettingRoot).Text())
 	if err != nil {

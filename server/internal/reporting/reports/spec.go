@@ -97,7 +97,7 @@ func parseSpec(kind string, get settings, now time.Time) (*spec, error) {
 	return s, cmp.Or(err, s.check())
 }
 
-func (s *spec) parseLists(get settings) error {
+func (s *spec) parseLists(get settings) (err error) {
 	var patterns, windows []string
 	for name, list := range map[string]*[]string{
 		settingPaths: &patterns, settingVariables: &s.variables, settingGroupBy: &s.groupBy, settingAggregate: &s.aggregates, settingSort: &s.sort,
@@ -108,21 +108,11 @@ func (s *spec) parseLists(get settings) error {
 		}
 	}
 
-	for _, text := range patterns {
-		pattern, err := model.ParsePattern(text)
-		if err != nil {
-			return invalid.In(settingPaths, err)
-		}
-		s.paths = append(s.paths, pattern)
+	if s.paths, err = controller.ParsePatterns(settingPaths, get(settingPaths).Text()); err != nil {
+		return err
 	}
-	for _, text := range windows {
-		pattern, err := model.ParsePattern(text)
-		if err != nil {
-			return invalid.In(settingMaintenance, err)
-		}
-		s.maintenance = append(s.maintenance, pattern)
-	}
-	return nil
+	s.maintenance, err = controller.ParsePatterns(settingMaintenance, get(settingMaintenance).Text())
+	return err
 }
 
 func (s *spec) parsePeriod(get settings) (err error) {

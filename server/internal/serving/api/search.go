@@ -113,7 +113,7 @@ func searchTimeout(text string) (time.Duration, error) {
 	if text == "" {
 		return search.UsualSearch, nil
 	}
-	timeout, err := time.ParseDuration(text)
+	timeout, err := model.ParseDuration(text)
 	if err != nil || timeout <= 0 || timeout > search.LongestSearch {
 		return 0, model.Errorf(model.KindInvalid, "a timeout of %.40q: write it like 5s, %s at most", text, search.LongestSearch)
 	}

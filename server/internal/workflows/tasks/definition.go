@@ -100,23 +100,11 @@ func (s *Service) checkSetting(name string, v model.Value) (err error) {
 	case settingOnEvent:
 		_, err = condition.Parse(text)
 	case settingOnAlert, settingOnClear:
-		_, err = patternsOf(text)
+		_, err = controller.ParsePatterns(name, text)
 	case settingQueue:
 		_, err = model.ParsePath(text)
 	}
 	return err
-}
-
-func patternsOf(list string) ([]model.Pattern, error) {
-	var all []model.Pattern
-	for _, text := range controller.SplitList(list) {
-		p, err := model.ParsePattern(text)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, p)
-	}
-	return all, nil
 }
 
 var errNoAuthor = &model.Error{

@@ -185,8 +185,8 @@ func (s *Service) visiblePath(who access.Principal, e *model.KeptEvent) (path st
 
 // watchAlerts makes a run when an alert of any tier becomes active or inactive.
 func (t *task) watchAlerts(ctx context.Context, d *definition) {
-	raising, _ := patternsOf(d.text(settingOnAlert)) // Check has accepted both
-	clearing, _ := patternsOf(d.text(settingOnClear))
+	raising, _ := controller.ParsePatterns(settingOnAlert, d.text(settingOnAlert)) // Check has accepted both
+	clearing, _ := controller.ParsePatterns(settingOnClear, d.text(settingOnClear))
 	changes := t.s.cfg.Alerts.Subscribe()
 	defer changes.Close()
 	for grace := time.After(mirrorGrace); ctx.Err() == nil; {

@@ -118,7 +118,7 @@ func (s *Receiver) receive(r *http.Request) error {
 
 	var expires model.Time
 	if text := query.Get("expire"); text != "" {
-		after, err := time.ParseDuration(text)
+		after, err := model.ParseDuration(text)
 		if err != nil || after <= 0 || after > 365*24*time.Hour {
 			return invalid.Setting("expire", "write it like 12h, longer than Alertmanager's repeat_interval", "%.40q is not a duration of up to a year", text)
 		}

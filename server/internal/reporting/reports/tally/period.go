@@ -79,9 +79,7 @@ func ParsePeriod(text string, now time.Time) (Period, error) {
 	moved, relative := map[string]int{"this": 0, "last": -1}[which]
 	if relative && (IsStep(unit) || unit == "year") {
 		p = Period{boundary(now, unit, moved), boundary(now, unit, moved+1)}
-	} else if days, err := strconv.ParseUint(strings.TrimSuffix(text, "d"), 10, 16); err == nil && strings.HasSuffix(text, "d") {
-		p = Period{now.Add(-time.Duration(days) * 24 * time.Hour), now}
-	} else if d, err := time.ParseDuration(text); err == nil {
+	} else if d, err := model.ParseDuration(text); err == nil {
 		p = Period{now.Add(-d), now}
 	} else {
 		first, last, both := strings.Cut(text, "..")
