@@ -8,50 +8,15 @@ import (
 )
 
 // Knowing a channel's address, such as a webhook URL, can be enough to read and forge its messages.
-// A scope can therefore hide a node's destinations, and every text that may quote one. The rules
-// use kinds and names rather than a flag in the schema, because older providers would not set it.
-
-// destinationKinds are the kinds whose settings say where, how or to whom a node sends. Of their
-// entries, only stateVariables are shown.
-var destinationKinds = set(strings.Fields(`
-	email webhook xmpp alertmanager heartbeat route desk remote-write kafka-sink nats-sink postgres-sink parquet-sink
-	user token foreign-user`))
-
-// stateVariables are the variables of destinations that cannot contain an address: numbers, times
-// and the state.
-var stateVariables = set(strings.Fields(`
-	state queued delivered failed last_delivery alerts notifications tickets failing
-	lag pending sent last_sent dropped last_drop_time last_error_time left_out set_aside
-	series samples rejected complete_until late deletions expired last_loss_time`))
-
-// addressEntries are the entries of other kinds that have an address, or may quote one.
-var addressEntries = map[string][]string{
-	"queue":               {"push_url", "detail"},
-	"fleet-assignment":    {"file", "problem"},
-	"table":               {"to", "detail"},
-	"alert-report":        {"to", "detail"},
-	"availability-report": {"to", "detail"},
-	"consumption-report":  {"to", "detail"},
-	"query-report":        {"to", "detail"},
-}
-
-// quotingEntries may contain any text from other contexts. The settings are raw stored records. The
-// functions are answered by their owner, which receives only a scope's rules, not its address filter.
-var quotingEntries = map[string][]string{
-	KindOpenAlert:     {"state"},
-	KindIncident:      {"record"},
-	KindIncidentEntry: {"record"},
-	KindAlert:         {"test"},
-	KindRule:          {"behind"},
-}
-
-// HoldsAddresses reports whether contexts of a kind contain a destination address.
-func HoldsAddresses(kind string) bool { return destinationKinds[kind] || addressEntries[kind] != nil }
+// A scope can therefore hide a node's destinations, and every text that may quote one. The traits of
+// each kind say which those are.
 
 // AddressIndex finds the contexts that hold addresses. It is called during walks, so it must not
 // call the tree.
 type AddressIndex interface {
-	// MayHoldAddresses reports whether HoldsAddresses may be true for the context that is or was at path.
+	// Declared is a model.Declarations.
+	Declared(kind string) *model.Schema
+	// MayHoldAddresses reports whether the context that is or was at path may be of a kind that holds addresses.
 	MayHoldAddresses(path model.Path) bool
 }
 
@@ -72,13 +37,13 @@ func (s *Scope) HidesAddresses() bool { return s != nil && s.addresses != nil }
 
 // HidesEntry reports whether the scope hides a setting, variable or function of all contexts of a kind.
 func (s *Scope) HidesEntry(kind, name string) bool {
-	switch {
-	case !s.HidesAddresses() || name == "":
-		return false
-	case destinationKinds[kind]:
-		return !stateVariables[name]
-	}
-	return slices.Contains(addressEntries[kind], name) || slices.Contains(quotingEntries[kind], name)
+	return s.HidesAddresses() && name != "" && s.addresses.Declared(kind).HidesFromDisplays(name)
+}
+
+// HidesEventsOf reports whether the scope hides the events of all contexts of a kind. They may record
+// a changed setting, or a delivery's response.
+func (s *Scope) HidesEventsOf(kind string) bool {
+	return s.HidesAddresses() && s.addresses.Declared(kind).Traits.HoldsAddresses()
 }
 
 // HidesTextOf reports whether the message, the value and the labels of an alert may quote what the
@@ -106,8 +71,8 @@ func reportsDestination(alert model.Path) bool {
 // hidesAsAddress reports whether a scope without addresses hides an entity, whatever its rules say.
 func (s *Scope) hidesAsAddress(e *Entity) bool {
 	switch {
-	case e.Sort == model.EntryEvent && HoldsAddresses(e.Kind):
-		return true // it may record a changed setting, or a delivery's response
+	case e.Sort == model.EntryEvent && s.HidesEventsOf(e.Kind):
+		return true
 	case e.Sort == model.EntryEvent && (e.Kind == KindOpenAlert || e.Kind == KindRule):
 		return e.Subject != nil && s.HidesTextOf(e) // masking is not enough, since a search would still match the text
 	case OfIncident(e.Kind) && e.Subject != nil && slices.ContainsFunc(e.Subject.Quotes, s.hidesQuote):
@@ -121,5 +86,5 @@ func (s *Scope) hidesQuote(quote Entity) bool {
 	if quote.Kind == KindOpenAlert {
 		return s.HidesTextOf(&quote)
 	}
-	return HoldsAddresses(quote.Kind)
+	return s.HidesEventsOf(quote.Kind)
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // onePager knows of one channel.
-type onePager struct{}
+type onePager struct{ subjectMap }
 
 func (onePager) MayHoldAddresses(path model.Path) bool { return path.String() == "/pager" }
 
@@ -40,25 +40,28 @@ func TestScopeWithoutAddresses(t *testing.T) {
 		entity Entity
 		hidden bool
 	}{
-		"a channel":                       {entry("webhook", "", 0), false},
-		"its state":                       {entry("webhook", "state", model.EntryVariable), false},
-		"its error":                       {entry("webhook", "detail", model.EntryVariable), true},
-		"its setting":                     {entry("webhook", "url", model.EntrySetting), true},
-		"an entry of a later release":     {entry("webhook", "mirror", model.EntryVariable), true},
-		"its event":                       {entry("webhook", "state", model.EntryEvent), true},
-		"a queue's address":               {entry("queue", "push_url", model.EntrySetting), true},
-		"a queue's limit":                 {entry("queue", "max_messages", model.EntrySetting), false},
-		"a device's address":              {entry("http", "url", model.EntrySetting), false},
-		"an alert about a channel":        {alert("own", pager), false},
-		"its transition":                  {event(alert("own", pager)), true},
-		"one about a device":              {event(alert("own", pump)), false},
-		"one that names a channel":        {event(alert("own", pump, pager)), true},
-		"one about a removed channel":     {event(alert("channel-failing", model.MustPath("/gone"))), true},
-		"a count of transitions":          {event(EveryAlert(model.MustPath("/alerts/own"), model.Root)), true},
-		"a finding that names a channel":  {event(finding), true},
-		"an incident about a channel":     {incident(alert("own", pager)), true},
-		"an incident about a device":      {incident(alert("own", pump)), false},
-		"a command that tested a channel": {incident(entry("webhook", "test", model.EntryFunction)), true},
+		"a channel":                            {entry("webhook", "", 0), false},
+		"its state":                            {entry("webhook", "state", model.EntryVariable), false},
+		"its error":                            {entry("webhook", "detail", model.EntryVariable), true},
+		"its setting":                          {entry("webhook", "url", model.EntrySetting), true},
+		"an entry of a later release":          {entry("webhook", "mirror", model.EntryVariable), true},
+		"its event":                            {entry("webhook", "state", model.EntryEvent), true},
+		"a queue's address":                    {entry("queue", "push_url", model.EntrySetting), true},
+		"a queue's limit":                      {entry("queue", "max_messages", model.EntrySetting), false},
+		"a queue's setting of a later release": {entry("queue", "mirror_url", model.EntrySetting), true},
+		"a setting of an unknown kind":         {entry("of-a-later-release", "url", model.EntrySetting), true},
+		"the state of an unknown kind":         {entry("of-a-later-release", "state", model.EntryVariable), false},
+		"a device's address":                   {entry("http", "url", model.EntrySetting), false},
+		"an alert about a channel":             {alert("own", pager), false},
+		"its transition":                       {event(alert("own", pager)), true},
+		"one about a device":                   {event(alert("own", pump)), false},
+		"one that names a channel":             {event(alert("own", pump, pager)), true},
+		"one about a removed channel":          {event(alert("channel-failing", model.MustPath("/gone"))), true},
+		"a count of transitions":               {event(EveryAlert(model.MustPath("/alerts/own"), model.Root)), true},
+		"a finding that names a channel":       {event(finding), true},
+		"an incident about a channel":          {incident(alert("own", pager)), true},
+		"an incident about a device":           {incident(alert("own", pump)), false},
+		"a command that tested a channel":      {incident(entry("webhook", "test", model.EntryFunction)), true},
 	} {
 		if right, _ := plain.MatchEntity(&test.entity); right != model.RightView {
 			t.Errorf("%s: a plain scope gives %s", what, right)

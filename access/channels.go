@@ -15,12 +15,6 @@ const CodeChannel model.ErrorCode = "no-channels"
 
 const settingSecrets = "secrets"
 
-// IsRemoteChannel reports whether channels of a kind can be created over a link. XMPP is excluded:
-// its client library dials by itself, so it cannot be kept from connecting to the node's own host.
-func IsRemoteChannel(kind string) bool {
-	return kind == "email" || kind == "webhook" || kind == "alertmanager"
-}
-
 // Custody says who controls a channel whose destination a request over a link would change. The zero
 // value is for all other entities, on which a link grants at most configure.
 type Custody uint8

@@ -97,7 +97,7 @@ type Entity struct {
 	// Channel is set if a request over a link would change a notification channel's destination.
 	Channel Custody
 
-	lacksParts bool // see HasSummaries
+	summaryOf *model.Schema // the declaration of its kind, if it is a summary
 }
 
 // isHealthCheck reports whether the entity is a node's function doctor. It changes nothing, so peers
@@ -167,7 +167,7 @@ func (d *Decider) Decide(q Question) Decision {
 }
 
 // DecidesByName reports whether the right to view may differ between the variables of one context.
-// Apart from summaries (see IsSummary), only exports and scopes that hide addresses can hide single
+// Apart from summaries (see model.Traits), only exports and scopes that hide addresses can hide single
 // variables. For any other principal, a listing needs only one check per context.
 func (*Decider) DecidesByName(who Principal) bool {
 	return who.Link != "" || who.Scope.HidesAddresses()

@@ -82,7 +82,7 @@ func NewSelection(e Export, areas Areas) (*Selection, error) {
 	if e.Withheld&WithheldIncidents != 0 {
 		p.key += " without incidents"
 	}
-	if !p.whole || p.mayOmitBelow(kindDevices) { // older ones also sent summaries, and whole records of alerts
+	if !p.whole || len(p.kinds)+len(p.except) > 0 { // older ones also sent summaries, and whole records of alerts
 		p.key += " masked"
 	}
 	return &Selection{name: e.Name, right: e.Right, parts: []*part{p}, key: hash(p.key)}, nil

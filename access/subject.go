@@ -54,20 +54,24 @@ type Subject struct {
 	whole    bool // stands for all that Patterns match
 }
 
-// Subjects finds the subjects of a tree's contexts. It is called during walks, so it must not call
-// the tree.
+// Subjects knows the subjects and the kinds of a tree's contexts. It is called during walks, so it
+// must not call the tree.
 type Subjects interface {
 	// Of returns the subject of the context at path, or nil if there is none.
 	Of(path model.Path) *Subject
+	// Declared is a model.Declarations.
+	Declared(kind string) *model.Schema
+	// LacksParts reports whether there is a device at path that has no summaries, unlike others of its kind.
+	LacksParts(path model.Path) bool
 }
 
-// resolve sets the subject that the entity has in a tree.
+// resolve sets the subject that the entity has in a tree, and whether it is a summary.
 func (e *Entity) resolve(subjects Subjects) {
-	e.resolveParts(subjects)
-	if e.Subject != nil || subjects == nil {
+	if subjects == nil {
 		return
 	}
-	if e.Kind != "" && !HasSubject(e.Kind) {
+	e.resolveSummary(subjects)
+	if e.Subject != nil || e.Kind != "" && !HasSubject(e.Kind) {
 		return
 	}
 	if s := subjects.Of(e.Path); s != nil && (e.Kind == "" || e.Kind == s.Kind) { // a batch may replace it with another kind

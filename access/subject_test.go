@@ -11,6 +11,36 @@ type subjectMap map[string]*Subject
 
 func (m subjectMap) Of(path model.Path) *Subject { return m[path.String()] }
 
+func (subjectMap) Declared(kind string) *model.Schema { return declared(kind) }
+
+func (subjectMap) LacksParts(model.Path) bool { return false }
+
+// declared has what the tests of this package need to know of some kinds. All others are plain.
+func declared(kind string) *model.Schema {
+	plain := model.Undeclared("").Traits
+	s := &model.Schema{Kind: kind, Traits: plain}
+	switch kind {
+	case KindAlert:
+		s.Traits.Summaries = []string{"watched"}
+	case "mqtt-broker":
+		s.Traits.Summaries = []string{"last_refusal"}
+	case "snmp":
+		s.Traits.Summaries = []string{"problems"}
+	case "devices":
+		s.Traits.Summaries = []string{"devices"}
+		s.Traits.Counts = func(kind string) bool { return kind == "ping" }
+	case "webhook":
+		s.Traits.Sends, s.Traits.Displays = model.SendsNotifications, model.ShowsState
+		s.Variables = []model.Variable{{Name: "state", Type: model.TypeString}, {Name: "detail", Type: model.TypeString}}
+	case "queue":
+		s.Traits.Sends = model.SendsData
+		s.Settings = []model.Setting{{Name: "push_url", Means: model.HoldsAddress}, {Name: "max_messages", Means: model.Plain}}
+	case "of-a-later-release":
+		return model.Undeclared(kind)
+	}
+	return s
+}
+
 func covering(kind string, patterns ...string) *Subject {
 	s := &Subject{Kind: kind}
 	for _, text := range patterns {

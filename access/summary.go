@@ -2,71 +2,35 @@ package access
 
 import (
 	"slices"
-	"strings"
 
 	"banyan/model"
 )
 
-// IsSummary reports whether a variable counts or names other contexts: a definition's inputs, or what
-// lies below its own context. It is hidden from anyone who may not see all of those.
-func IsSummary(kind, variable string) bool { return slices.Contains(Summaries(kind), variable) }
-
-// Summaries lists the summary variables of a kind. They are not flagged in the schema, because older
-// providers would not set the flag.
-func Summaries(kind string) []string { return summaries[kind] }
-
-var summaries = map[string][]string{
-	KindAlert:            {"watched"},
-	kindDevices:          {"devices", "devices_ok", "devices_silent", "polls"},
-	"mqtt-broker":        {"last_refusal", "last_unreadable", "blocked_client"},
-	"mqtt":               {"last_refused_message"},
-	"amqp":               {"last_refused_message"},
-	"push":               {"last_refused_message"},
-	"snmp":               {"problems"},
-	"zabbix":             {"problems"},
-	"nagios":             {"problems"},
-	"sql":                {"unreadable"},
-	"http":               {"unreadable"},
-	"coap":               {"unreadable"},
-	"bacnet":             {"warning"},
-	"prometheus-targets": {"detail"},
-	"metrics-receiver":   {"detail"},
-}
-
-// MayLackParts reports whether the settings of a device of this kind decide if it has contexts below it.
-func MayLackParts(kind string) bool {
-	return slices.Contains([]string{"amqp", "coap", "http", "mqtt", "push", "sql"}, kind)
-}
-
-// HasSummaries reports whether a context with this schema has summaries. A device that cannot have
-// child contexts (parts) has none, since those variables then describe the device itself.
-// devices.WithParts marks the other devices by setting the variable's Right.
-func HasSummaries(s *model.Schema) bool {
-	names := Summaries(s.Kind)
-	if !MayLackParts(s.Kind) {
-		return len(names) > 0
+// Declared returns the declaration of a kind in the selection's tree.
+func (s *Selection) Declared(kind string) *model.Schema {
+	if s.subjects == nil {
+		return model.Undeclared("")
 	}
-	at := s.VariableIndex(names[0])
-	return at >= 0 && s.Variables[at].Right == model.RightView
+	return s.subjects.Declared(kind)
 }
 
-// PartIndex is a Subjects that also knows which devices have no summaries.
-type PartIndex interface {
-	// LacksParts reports whether there is a device at path for which HasSummaries is false.
-	LacksParts(path model.Path) bool
+// AnySummary returns an entity that stands for the summaries of a context; see model.Traits.
+func AnySummary(subjects Subjects, path model.Path, kind string) Entity {
+	e := Entity{Path: path, Kind: kind, Sort: model.EntryVariable, summaryOf: subjects.Declared(kind)}
+	e.resolve(subjects)
+	return e
 }
 
-func (e *Entity) isSummary() bool {
-	return e.Sort == model.EntryVariable && !e.lacksParts && IsSummary(e.Kind, e.Name)
-}
+func (e *Entity) isSummary() bool { return e.summaryOf != nil }
 
-// resolveParts records whether the entity is a variable of a device that cannot have parts.
-func (e *Entity) resolveParts(subjects Subjects) {
-	if !e.isSummary() {
+// resolveSummary records whether the entity is a summary.
+func (e *Entity) resolveSummary(subjects Subjects) {
+	if e.Sort != model.EntryVariable || e.Name == "" {
 		return
 	}
-	index, knows := subjects.(PartIndex)
-	e.lacksParts = knows && index.LacksParts(e.Path)
+	if declared := subjects.Declared(e.Kind); declared.IsSummary(e.Name) && !subjects.LacksParts(e.Path) {
+		e.summaryOf = declared
+	}
 }
 
 // summarized returns what the summaries of the entity's context are about.
@@ -136,16 +100,16 @@ func (rules ruleList) onWhole(patterns []model.Pattern) verdict {
 	return v
 }
 
-// HidesSummaries reports whether the selection omits the summaries of a context that it selects.
+// HidesSummaries reports whether the selection omits the summaries of a context that it selects, and
+// that has some.
 func (s *Selection) HidesSummaries(path model.Path, kind string) bool {
-	e := Entity{Path: path, Kind: kind}
-	e.resolve(s.subjects)
-	return len(Summaries(kind)) > 0 && s.hidesSummaries(&e)
+	e := AnySummary(s.subjects, path, kind)
+	return s.hidesSummaries(&e)
 }
 
 func (s *Selection) hidesSummaries(e *Entity) bool {
 	return slices.ContainsFunc(s.parts, func(p *part) bool {
-		if e.Kind != KindAlert && p.mayOmitBelow(e.Kind) {
+		if e.Kind != KindAlert && p.mayOmitBelow(&e.summaryOf.Traits) {
 			return true
 		}
 		return !p.whole && p.rules.onWhole(e.summarized()).right == model.RightNone
@@ -153,33 +117,14 @@ func (s *Selection) hidesSummaries(e *Entity) bool {
 }
 
 // mayOmitBelow reports whether the export's kinds can leave out what the summaries of a kind are about.
-func (p *part) mayOmitBelow(kind string) bool {
+func (p *part) mayOmitBelow(of *model.Traits) bool {
 	for omitted := range p.except {
-		if MayBeBelow(kind, omitted) {
+		if omitted == "folder" || model.IsPart(omitted) || of.Counts != nil && of.Counts(omitted) {
 			return true
 		}
 	}
 	return len(p.kinds) > 0
 }
-
-// MayBeBelow reports whether the summaries of one kind can be about contexts of another. The kinds of
-// parts have a dot, as in snmp.interfaces.
-func MayBeBelow(kind, other string) bool {
-	switch {
-	case other == "folder", strings.Contains(other, "."):
-		return true
-	case kind == kindDevices:
-		return slices.Contains(deviceKinds, other)
-	}
-	return kind == "prometheus-targets" && other == "prometheus"
-}
-
-// kindDevices is the kind of the folder /devices.
-const kindDevices = "devices"
-
-// deviceKinds are the kinds that the summaries of /devices count.
-var deviceKinds = strings.Fields(`amqp bacnet coap dns exec flows host http kafka logfile modbus mqtt mqtt-broker nagios nats
-	opcua ping plant prometheus prometheus-targets push simulator snmp snmptrap sql syslog tcp zabbix`)
 
 // Shows reports whether the selection includes an entity.
 func (s *Selection) Shows(e Entity) bool {

@@ -10,6 +10,9 @@ func TestSummariesNeedAllThatTheyAreAbout(t *testing.T) {
 	broker := model.MustPath("/devices/broker")
 	refusal := Entity{Path: broker, Kind: "mqtt-broker", Sort: model.EntryVariable, Name: "last_refusal"}
 	clients := Entity{Path: broker, Kind: "mqtt-broker", Sort: model.EntryVariable, Name: "clients"}
+	later := func(name string) Entity {
+		return Entity{Path: broker, Kind: "of-a-later-release", Sort: model.EntryVariable, Name: name}
+	}
 	watched := Entity{Path: model.MustPath("/alerts/hot"), Kind: KindAlert, Sort: model.EntryVariable, Name: "watched", Subject: covering(KindAlert, "/devices/*")}
 	quoting := Entity{
 		Path: model.MustPath("/alerts/blocked/devices/broker/k"), Kind: KindOpenAlert,
@@ -24,6 +27,9 @@ func TestSummariesNeedAllThatTheyAreAbout(t *testing.T) {
 		{"/devices/broker/** view", refusal, true},
 		{"/devices/broker view", refusal, false},
 		{"/devices/broker view", clients, true},
+		{"/devices/broker view", later("detail"), false},
+		{"/devices/broker view", later("state"), true},
+		{"/devices/broker/** view", later("detail"), true},
 		{"/devices/broker/vault none, /** view", refusal, false},
 		{"/devices/other/** none, /** view", refusal, true},
 		{"/devices/** view, /alerts/* view", watched, true},
@@ -50,7 +56,7 @@ func TestSummariesNeedAllThatTheyAreAbout(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := selection.Shows(c.entity); got != c.want {
+		if got := selection.In(subjectMap{}).Shows(c.entity); got != c.want {
 			t.Errorf("an export of %s: %s:%s is visible: %v", c.rules, c.entity.Path, c.entity.Name, got)
 		}
 	}
@@ -67,6 +73,7 @@ func TestExceptedKindsHideOnlyTheSummariesAboutThem(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		s = s.In(subjectMap{})
 		got := [2]bool{s.HidesSummaries(model.MustPath("/devices"), "devices"), s.HidesSummaries(model.MustPath("/devices/switch"), "snmp")}
 		if got != want {
 			t.Errorf("except %s, the counts and the problems are hidden: %v, want %v", except, got, want)

@@ -27,7 +27,7 @@ const SettingWatchProcesses = "watch_processes"
 
 // WatchProcessesSetting declares that setting.
 var WatchProcessesSetting = model.Setting{
-	Name: SettingWatchProcesses, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+	Name: SettingWatchProcesses, Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 	Description: "Comma-separated names of up to 100 programs that must be running, such as \"sshd,postgres\".",
 }
 

@@ -1,6 +1,7 @@
 package devices
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -19,7 +20,7 @@ const (
 	// choose.
 	SettingProfile = "profile"
 
-	VariableState            = "state"
+	VariableState            = model.VariableState
 	VariableStateSince       = "state_since"
 	VariableLastError        = "last_error"
 	VariablePolls            = "polls"
@@ -62,22 +63,28 @@ var commonVariables = []model.Variable{
 
 // Complete appends the common entries to a driver's schema. The result is the context's schema,
 // which the node encodes, hashes and validates against. The driver's entries keep their indexes. A
-// driver may declare poll_interval and timeout itself, to give them other defaults.
+// driver may declare poll_interval and timeout itself, to give them other defaults. Of the traits that
+// a kind must decide, a driver needs only Tenants.
 func Complete(own *model.Schema) *model.Schema {
 	s := *own
 	s.Settings = slices.Concat(own.Settings, slices.DeleteFunc([]model.Setting{
-		{Name: SettingPollInterval, Type: model.TypeDuration, Default: model.Duration(DefaultPollInterval), Right: model.RightConfigure,
+		{Name: SettingPollInterval, Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(DefaultPollInterval), Right: model.RightConfigure,
 			Description: "Interval between scheduled polls, 10ms to 720h."},
-		{Name: SettingTimeout, Type: model.TypeDuration, Default: model.Duration(DefaultTimeout), Right: model.RightConfigure,
+		{Name: SettingTimeout, Means: model.Connects, Type: model.TypeDuration, Default: model.Duration(DefaultTimeout), Right: model.RightConfigure,
 			Description: "Timeout of a poll, 1ms to 10m. After it, the device counts as not responding."},
-		{Name: SettingEnabled, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
+		{Name: SettingEnabled, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
 			Description: "Set to false to stop polls and calls. The last values stay readable."},
-		{Name: SettingParent, Type: model.TypeRef, Right: model.RightConfigure,
+		{Name: SettingParent, Means: model.Connects, Type: model.TypeRef, Right: model.RightConfigure,
 			Description: "Device of this node through which this one is reached. This device is suspended while its parent has failed or does not respond."},
 	}, func(common model.Setting) bool {
 		return (common.Name == SettingPollInterval || common.Name == SettingTimeout) && own.SettingIndex(common.Name) >= 0
 	}))
 	s.Form = completeForm(&s)
+	s.Traits.Status = model.ByDeviceState
+	s.Traits.Stops = "the device is no longer monitored"
+	s.Traits.Sends = cmp.Or(s.Traits.Sends, model.SendsNothing)
+	s.Traits.Displays = cmp.Or(s.Traits.Displays, model.ShowsAll)
+	s.Traits.Undo = cmp.Or(s.Traits.Undo, model.Allowed)
 	s.Variables = slices.Concat(own.Variables, commonVariables)
 	s.Functions = slices.Concat(own.Functions, []model.Function{{
 		Name: FunctionPollNow, Right: model.RightOperate,

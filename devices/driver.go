@@ -55,17 +55,6 @@ type Device interface {
 	Close() error
 }
 
-// Confidant is a driver whose devices send secrets, such as passwords, to a server. Changing a
-// setting that selects or authenticates that server requires either supplying the secrets again or
-// the right administer. Otherwise a user could obtain a password by pointing the device at their
-// own server.
-type Confidant interface {
-	Driver
-
-	// SecretsGoBy returns the names of those settings.
-	SecretsGoBy() []string
-}
-
 // Permitter is a driver with Local settings that allow dangerous commands. While such a setting is
 // true, pointing the device at other equipment needs the same rights as changing that setting.
 // Otherwise a remote user could apply a permission meant for one controller to another.

@@ -7,6 +7,6 @@ const SettingMember = "member"
 
 // MemberSetting declares it. A driver with this setting runs only while that member is the leader.
 var MemberSetting = model.Setting{
-	Name: SettingMember, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister,
+	Name: SettingMember, Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister,
 	Description: "In a failover cluster, the member whose machine is read; empty for the oldest member. The device runs only while that member is the leader.",
 }

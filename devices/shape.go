@@ -92,12 +92,12 @@ func (k kind) shapeOf(device Device, settings Settings) (*model.Schema, error) {
 	return completed, nil
 }
 
-// SameSettings reports whether two lists of setting declarations are identical.
+// SameSettings reports whether two lists of setting declarations encode to the same bytes.
 func SameSettings(a, b []model.Setting) bool {
 	return slices.EqualFunc(a, b, func(x, y model.Setting) bool {
-		same := x.Default.Equal(y.Default)
-		x.Default, y.Default = model.Value{}, model.Value{}
-		return same && x == y
+		sameValues := x.Type == y.Type && x.Unit == y.Unit && x.Default.Equal(y.Default)
+		sameAccess := x.Right == y.Right && x.Secret == y.Secret && x.Local == y.Local
+		return x.Name == y.Name && x.Description == y.Description && sameValues && sameAccess
 	})
 }
 

@@ -17,7 +17,7 @@ const (
 // LegacyTLSSetting declares the setting that allows obsolete TLS versions and cipher suites.
 func LegacyTLSSetting() model.Setting {
 	return model.Setting{
-		Name: SettingLegacyTLS, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
+		Name: SettingLegacyTLS, Means: model.DirectsSecrets | model.Risk, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
 		Description: "Also offer TLS 1.0 and 1.1, RSA key exchange and 3DES. They are weak, but some old equipment supports nothing else.",
 	}
 }
@@ -26,11 +26,11 @@ func LegacyTLSSetting() model.Setting {
 // driver declares itself.
 func ClientTLSSettings() []model.Setting {
 	return []model.Setting{
-		{Name: SettingClientCertificate, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+		{Name: SettingClientCertificate, Means: model.Connects, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "Client certificate and its chain, as PEM text, for servers that request one."},
 		{Name: SettingClientKey, Type: model.TypeString, Secret: true, Right: model.RightConfigure,
 			Description: "PEM text of the client certificate's private key, not encrypted."},
-		{Name: SettingInsecureSkipVerify, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
+		{Name: SettingInsecureSkipVerify, Means: model.DirectsSecrets | model.Risk, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
 			Description: "Accept any server certificate, which lets anyone on the network path impersonate the server."},
 		LegacyTLSSetting(),
 	}

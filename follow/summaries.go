@@ -1,7 +1,6 @@
 package follow
 
 import (
-	"banyan/access"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/tree"
@@ -11,16 +10,15 @@ import (
 // shows all of those. Its answer for a context may change only when that context does.
 type Summarizing interface {
 	Selection
-	// HidesSummaries reports whether a context lacks the variables for which access.IsSummary holds.
+	// Declared is a model.Declarations.
+	Declared(kind string) *model.Schema
+	// HidesSummaries reports whether a context that has summaries lacks them.
 	HidesSummaries(path model.Path, kind string) bool
 }
 
 func (v *View) hidesSummaries(c *tree.Context) bool {
-	if !access.HasSummaries(c.Schema) {
-		return false
-	}
 	s, ok := v.selection.(Summarizing)
-	return ok && s.HidesSummaries(c.Path, c.Schema.Kind)
+	return ok && s.Declared(c.Schema.Kind).HasSummaries(c.Schema) && s.HidesSummaries(c.Path, c.Schema.Kind)
 }
 
 // schemaOf returns the visible part of a context's schema. The caller holds View.mu for writing.
@@ -36,8 +34,9 @@ func (v *View) schemaOf(c *tree.Context, withoutSummaries bool) (*model.Schema, 
 	if known := v.reduced[c.Schema.Hash]; known != nil {
 		return known, nil
 	}
+	declared := v.selection.(Summarizing).Declared(c.Schema.Kind)
 	shown, err = proto.DeriveSchema(shown, func(sort model.EntrySort, name string) bool {
-		return sort != model.EntryVariable || !access.IsSummary(c.Schema.Kind, name)
+		return sort != model.EntryVariable || !declared.IsSummary(name)
 	})
 	if err == nil {
 		v.reduced[c.Schema.Hash] = shown

@@ -22,9 +22,10 @@ type Schema struct {
 	Functions   []Function
 	Events      []EventType
 	Layout      string // JSON that lays out a device's page in the console; empty for the default
-	// Form is not part of the encoded bytes or the hash, so it is set only on the node that
-	// declares the kind.
-	Form Form
+	// Form and Traits are not part of the encoded bytes or the hash, so they are set only on the node
+	// that declares the kind.
+	Form   Form
+	Traits Traits
 }
 
 // Setting declares a configuration value. Users set it; it is stored durably and has a revision.
@@ -37,6 +38,9 @@ type Setting struct {
 	Right       Right // required to set it; reading it requires view
 	Secret      bool  // write-only: it can never be read back
 	Local       bool  // cannot be set over a link: it runs programs, reads files or names host secrets
+	// Means is not part of the encoded bytes; see Declarations.
+	Means  Meaning
+	weaker []string // see WeakenedBy
 }
 
 // Variable declares an observed value, which the context's controller publishes.
@@ -92,6 +96,16 @@ const (
 	MaxSchemaBytes   = 64 << 10
 	MaxSchemaEntries = 1024 // settings, variables, functions and events each
 )
+
+// Annotate gives a decoded schema those parts of its declaration that its bytes lack.
+func (s *Schema) Annotate(declared *Schema) {
+	s.Form = declared.Form
+	s.Traits = declared.Traits
+	for i := range s.Settings {
+		s.Settings[i].Means = declared.Settings[i].Means
+		s.Settings[i].weaker = declared.Settings[i].weaker
+	}
+}
 
 // SettingIndex returns the index of the named setting, or -1.
 func (s *Schema) SettingIndex(name string) int {

@@ -29,7 +29,7 @@ func NewSchema(s model.Schema) (*model.Schema, error) {
 	if err != nil {
 		return nil, err
 	}
-	encoded.Form = s.Form
+	encoded.Annotate(&s)
 	return encoded, nil
 }
 

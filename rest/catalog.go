@@ -53,6 +53,20 @@ type ContextKind struct {
 	Folder      string           `json:"folder,omitempty" example:"/devices" doc:"Where such contexts live at their owner; absent for anywhere."`
 	Settings    []ExportSetting  `json:"settings" nullable:"false" doc:"The kind's settings."`
 	Form        []SettingControl `json:"form,omitempty" nullable:"false" doc:"How users enter them. A setting that is not listed is advanced."`
+	Traits      KindTraits       `json:"traits,omitzero" required:"false" doc:"What it means to the features that cut across kinds."`
+}
+
+// KindTraits says what a kind means to the features that cut across kinds.
+type KindTraits struct {
+	Status     string `json:"status" example:"device" doc:"What its status follows: quality, or the state of a device, link or service."`
+	Sends      string `json:"sends" example:"nothing" doc:"What it sends out of the node: nothing, notifications, reports or data."`
+	Stops      string `json:"stops,omitempty" example:"the device is no longer monitored" doc:"What stops when it is removed or disabled."`
+	Tenants    bool   `json:"tenants" doc:"A tenant may create it."`
+	Displays   string `json:"displays" example:"all" doc:"How much a wall display sees of it: all (but for addresses) or state."`
+	CannotUndo string `json:"cannot_undo,omitempty" doc:"Why changes to it are not undone."`
+	Fixed      bool   `json:"fixed,omitempty" doc:"Users cannot remove it."`
+	Testable   bool   `json:"testable,omitempty" doc:"The function test of /devices tries its settings."`
+	OverLinks  bool   `json:"over_links,omitempty" doc:"It is a channel that the node above may create."`
 }
 
 // ContextKinds are the kinds of one node.
@@ -64,9 +78,14 @@ type ContextKinds struct {
 func KindsOf(answer *apiv1.KindsResponse) ContextKinds {
 	out := ContextKinds{Kinds: []ContextKind{}}
 	for _, k := range answer.GetKinds() {
+		t := k.GetTraits()
 		out.Kinds = append(out.Kinds, ContextKind{
 			Name: k.GetName(), Description: k.GetDescription(), Creatable: k.GetCreatable(), Movable: k.GetMovable(), Device: k.GetDevice(),
 			Folder: k.GetFolder(), Settings: exportSettingsOf(k.GetSettings()), Form: formOf(k.GetForm()),
+			Traits: KindTraits{
+				Status: t.GetStatus(), Sends: t.GetSends(), Stops: t.GetStops(), Tenants: t.GetTenants(), Displays: t.GetDisplays(),
+				CannotUndo: t.GetCannotUndo(), Fixed: t.GetFixed(), Testable: t.GetTestable(), OverLinks: t.GetOverLinks(),
+			},
 		})
 	}
 	return out

@@ -34,10 +34,10 @@ func (*ddc) Permits() (permits, selectors []string) {
 }
 
 func (*ddc) Schema() *model.Schema {
-	return &model.Schema{Kind: "ddc", Variables: []model.Variable{{Name: "bound_to", Type: model.TypeString}}, Settings: []model.Setting{
-		{Name: "address", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure},
-		{Name: "instance", Type: model.TypeInt64, Default: model.Int64(0), Right: model.RightConfigure},
-		{Name: "allow_doors", Type: model.TypeBool, Default: model.Bool(false), Local: true, Right: model.RightAdminister},
+	return &model.Schema{Kind: "ddc", Traits: model.Traits{Tenants: model.Refused}, Variables: []model.Variable{{Name: "bound_to", Type: model.TypeString}}, Settings: []model.Setting{
+		{Name: "address", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure},
+		{Name: "instance", Means: model.Plain, Type: model.TypeInt64, Default: model.Int64(0), Right: model.RightConfigure},
+		{Name: "allow_doors", Means: model.Plain, Type: model.TypeBool, Default: model.Bool(false), Local: true, Right: model.RightAdminister},
 	}}
 }
 

@@ -32,11 +32,11 @@ const canary = "canary-4711"
 func (*radio) Kind() string { return "radio" }
 
 func (*radio) Schema() *model.Schema {
-	return &model.Schema{Kind: "radio", Settings: []model.Setting{
-		{Name: "address", Type: model.TypeString, Right: model.RightConfigure},
+	return &model.Schema{Kind: "radio", Traits: model.Traits{Tenants: model.Refused}, Settings: []model.Setting{
+		{Name: "address", Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure},
 		{Name: "community", Type: model.TypeString, Secret: true, Right: model.RightConfigure},
-		{Name: "program", Type: model.TypeString, Local: true, Right: model.RightConfigure},
-		{Name: "port", Type: model.TypeInt64, Right: model.RightConfigure},
+		{Name: "program", Means: model.Plain, Type: model.TypeString, Local: true, Right: model.RightConfigure},
+		{Name: "port", Means: model.Plain, Type: model.TypeInt64, Right: model.RightConfigure},
 	}}
 }
 

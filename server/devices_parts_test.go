@@ -27,7 +27,7 @@ type plc struct {
 }
 
 var plcSchema = model.Schema{
-	Kind: "plc", Settings: []model.Setting{{Name: devices.SettingProfile, Type: model.TypeString, Default: model.String("small"), Right: model.RightConfigure}},
+	Kind: "plc", Traits: model.Traits{Tenants: model.Refused}, Settings: []model.Setting{{Name: devices.SettingProfile, Means: model.Plain, Type: model.TypeString, Default: model.String("small"), Right: model.RightConfigure}},
 }
 
 var relaySchema = &model.Schema{
@@ -291,7 +291,7 @@ func TestWhatDevicesMayNotFind(t *testing.T) {
 	n := makeNodeWith(t, "berlin", []devices.Driver{driver})
 	for _, schema := range []*model.Schema{
 		{Kind: controller.KindUser}, {Kind: controller.KindNode}, {Kind: controller.KindToken}, {Kind: "plc"},
-		{Kind: "relay", Settings: []model.Setting{{Name: "x", Type: model.TypeBool, Right: model.RightOperate}}},
+		{Kind: "relay", Settings: []model.Setting{{Name: "x", Means: model.Plain, Type: model.TypeBool, Right: model.RightOperate}}},
 	} {
 		driver.mu.Lock()
 		driver.child = schema

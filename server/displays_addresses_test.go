@@ -11,7 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/access"
 	"banyan/internal/needs"
 	"banyan/internal/waittest"
 	"banyan/model"
@@ -146,7 +145,7 @@ func (r *running) expectNoAddressInStreams(token, channel string) {
 	}
 }
 
-// TestDisplaySeesOnlyTheStateOfDestinations keeps the lists in package access in step with the kinds.
+// TestDisplaySeesOnlyTheStateOfDestinations checks the traits of the kinds that send.
 func TestDisplaySeesOnlyTheStateOfDestinations(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -163,7 +162,7 @@ func TestDisplaySeesOnlyTheStateOfDestinations(t *testing.T) {
 		if !sends {
 			continue
 		}
-		if !access.HoldsAddresses(kind) {
+		if !scope.HidesEventsOf(kind) {
 			t.Errorf("the kind %s is not known as a destination", kind)
 		}
 		for _, s := range k.Schema.Settings {

@@ -3,7 +3,6 @@ package server
 import (
 	"testing"
 
-	"banyan/access"
 	"banyan/internal/needs"
 )
 
@@ -13,9 +12,13 @@ func TestExportWithoutAKindOfDeviceLacksTheCounts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	counts := makeNode(t, "hq").kinds.Declared("devices").Traits.Counts
 	for _, d := range drivers {
-		if kind := d.Schema().Kind; !access.MayBeBelow("devices", kind) {
-			t.Errorf("package access does not know the kind %s, so /devices would count hidden devices of it", kind)
+		if kind := d.Schema().Kind; !counts(kind) {
+			t.Errorf("/devices would count hidden devices of the kind %s", kind)
 		}
+	}
+	if !counts("of-a-later-release") || counts("route") {
+		t.Error("/devices may count a kind that is unknown, but counts no route")
 	}
 }

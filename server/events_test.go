@@ -166,7 +166,7 @@ type meterReader struct{ lines []string }
 
 func (*meterReader) Kind() string { return "meter" }
 func (*meterReader) Schema() *model.Schema {
-	return &model.Schema{Kind: "meter", Events: []model.EventType{{Name: "line"}}}
+	return &model.Schema{Kind: "meter", Traits: model.Traits{Tenants: model.Refused}, Events: []model.EventType{{Name: "line"}}}
 }
 func (d *meterReader) Open(devices.Settings) (devices.Device, error) {
 	return &meter{lines: d.lines}, nil

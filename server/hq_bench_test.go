@@ -157,8 +157,10 @@ func newBenchSwitch() *benchSwitch {
 	return &benchSwitch{port: port}
 }
 
-func (*benchSwitch) Kind() string                                    { return "snmp" }
-func (*benchSwitch) Schema() *model.Schema                           { return &model.Schema{Kind: "snmp"} }
+func (*benchSwitch) Kind() string { return "snmp" }
+func (*benchSwitch) Schema() *model.Schema {
+	return &model.Schema{Kind: "snmp", Traits: model.Traits{Tenants: model.Refused}}
+}
 func (s *benchSwitch) Open(devices.Settings) (devices.Device, error) { return s, nil }
 func (*benchSwitch) Close() error                                    { return nil }
 

@@ -133,7 +133,7 @@ func (h hung) hang(what string) {
 func (hung) Kind() string { return "hung" }
 
 func (hung) Schema() *model.Schema {
-	return &model.Schema{Kind: "hung", Functions: []model.Function{{Name: "wait", Right: model.RightOperate, Idempotent: true}}}
+	return &model.Schema{Kind: "hung", Traits: model.Traits{Tenants: model.Refused}, Functions: []model.Function{{Name: "wait", Right: model.RightOperate, Idempotent: true}}}
 }
 
 func (h hung) Open(devices.Settings) (devices.Device, error) { return h, nil }
@@ -315,14 +315,16 @@ func TestUpgradeRebinds(t *testing.T) {
 // older is the driver without its function.
 type older struct{ hung }
 
-func (o older) Schema() *model.Schema { return &model.Schema{Kind: "hung"} }
+func (o older) Schema() *model.Schema {
+	return &model.Schema{Kind: "hung", Traits: model.Traits{Tenants: model.Refused}}
+}
 
 // newer is the driver with a setting that this version lacks.
 type newer struct{ hung }
 
 func (n newer) Schema() *model.Schema {
 	schema := *n.hung.Schema()
-	schema.Settings = append([]model.Setting{{Name: "later", Type: model.TypeInt64, Right: model.RightConfigure}}, schema.Settings...)
+	schema.Settings = append([]model.Setting{{Name: "later", Means: model.Plain, Type: model.TypeInt64, Right: model.RightConfigure}}, schema.Settings...)
 	return &schema
 }
 

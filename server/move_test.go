@@ -7,11 +7,10 @@ import (
 	"testing"
 
 	"banyan/model"
-	"banyan/server/internal/core/references"
 )
 
 // TestEverySettingWithPathsFollowsAMove fails for a new setting whose description speaks of paths in
-// the tree, until it is listed in references.Forms or here.
+// the tree, until it is declared to hold paths, or listed here.
 func TestEverySettingWithPathsFollowsAMove(t *testing.T) {
 	t.Parallel()
 	others := strings.Fields(`mount:path mount:copy_where mount:enrol_paths fleet-assignment:file alert:message alert:by rule:by processor:match
@@ -22,7 +21,7 @@ func TestEverySettingWithPathsFollowsAMove(t *testing.T) {
 	kinds := n.Router().Kinds
 	for name, kind := range kinds {
 		for _, s := range kind.Schema.Settings {
-			_, listed := references.Forms[name][s.Name]
+			listed := s.Means.Has(model.HoldsPaths)
 			isDriver := kind.Schema.FunctionIndex("poll_now") >= 0 || kind.Whole && kind.Movable
 			exempt := isDriver || s.Name == "logo" || s.Name == "channel" || slices.Contains(others, name+":"+s.Name)
 			if s.Type == model.TypeString && speaksOfPaths.MatchString(s.Description) && !listed && !exempt {
@@ -31,11 +30,4 @@ func TestEverySettingWithPathsFollowsAMove(t *testing.T) {
 		}
 	}
 
-	for name, settings := range references.Forms {
-		for setting := range settings {
-			if kind, known := kinds[name]; !known || kind.Schema.SettingIndex(setting) < 0 {
-				t.Errorf("there is no setting %s:%s", name, setting)
-			}
-		}
-	}
 }

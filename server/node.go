@@ -173,7 +173,7 @@ func (n *Node) openStore(ctx context.Context) error {
 	if n.releases, n.newRun, err = releases.Open(ctx, n.store, n.cfg.Version, n.started); err != nil {
 		return err
 	}
-	n.subjects = subjects.New()
+	n.subjects = subjects.New(n.kinds)
 	n.tree = tree.New(tree.Config{Now: n.cfg.Now, Observer: n.subjects, FirstChange: n.store.FirstChange(), RingSamples: ringSamples(memlimit.Size())})
 	n.subjects.Attach(n.tree)
 	n.checkpoint = store.NewCheckpoint(store.CheckpointConfig{Store: n.store, Tree: n.tree})

@@ -174,7 +174,7 @@ func stoppedLargeHQ(t *testing.T) (dir, password string) {
 type cabledSwitch struct{ *benchSwitch }
 
 func (*cabledSwitch) Schema() *model.Schema {
-	return &model.Schema{Kind: "snmp", Variables: []model.Variable{{Name: "serial_number", Type: model.TypeString}}}
+	return &model.Schema{Kind: "snmp", Traits: model.Traits{Tenants: model.Refused}, Variables: []model.Variable{{Name: "serial_number", Type: model.TypeString}}}
 }
 
 func (s *cabledSwitch) Open(devices.Settings) (devices.Device, error) { return s, nil }

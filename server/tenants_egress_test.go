@@ -103,7 +103,7 @@ func TestTenantReachesOnlyItsAllowList(t *testing.T) {
 		}
 		var all []pointed
 		var allow []string
-		for _, kind := range isolation.Kinds {
+		for _, kind := range c.kinds.Where(isolation.Admitted) {
 			if connecting[kind] == nil && !slices.Contains(notConnecting, kind) {
 				t.Errorf("say whether the kind %s connects, and how to make it", kind)
 			}

@@ -185,13 +185,8 @@ func TestTenantCreatesOnlyListedKinds(t *testing.T) {
 	t.Parallel()
 	inBothPlacements(t, func(t *testing.T, c *cloud) {
 		acme := c.addTenant("acme")
-		for _, kind := range isolation.Kinds {
-			if _, known := c.kinds[kind]; !known {
-				t.Errorf("the list has the unknown kind %s", kind)
-			}
-		}
 		for name, kind := range c.kinds {
-			if !slices.Contains(isolation.Kinds, name) && !kind.Fixed {
+			if !isolation.Admitted(&kind.Schema.Traits) && !kind.Fixed {
 				if _, refusal := c.command(acme.token, "create "+acme.home+"/devices/x "+name); refusal == "" {
 					t.Errorf("a tenant has created a %s", name)
 				}

@@ -33,8 +33,10 @@ var (
 
 func degrees(n float64) devices.Update { return devices.Update{Value: model.Float64(n)} }
 
-func (*coldRoom) Kind() string          { return "cold-room" }
-func (*coldRoom) Schema() *model.Schema { return &model.Schema{Kind: "cold-room"} }
+func (*coldRoom) Kind() string { return "cold-room" }
+func (*coldRoom) Schema() *model.Schema {
+	return &model.Schema{Kind: "cold-room", Traits: model.Traits{Tenants: model.Refused}}
+}
 
 func (r *coldRoom) Open(devices.Settings) (devices.Device, error) {
 	return &coldRoomDevice{room: r, rows: devices.Rows{Segment: "probes", Label: "Probes"}}, nil

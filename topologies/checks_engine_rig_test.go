@@ -36,10 +36,10 @@ type rackRow struct {
 
 var (
 	rackSchema = model.Schema{
-		Kind: "rack",
+		Kind: "rack", Traits: model.Traits{Tenants: model.Refused},
 		Settings: []model.Setting{
-			{Name: "only", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure},
-			{Name: "address", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure},
+			{Name: "only", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure},
+			{Name: "address", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure},
 		},
 		Variables: []model.Variable{{Name: "certificate_not_after", Type: model.TypeTime}, {Name: "uptime", Type: model.TypeDuration}},
 	}

@@ -239,7 +239,7 @@ func (*panels) Kind() string { return "panel" }
 
 func (*panels) Schema() *model.Schema {
 	return &model.Schema{
-		Kind: "panel", Settings: []model.Setting{{Name: "name", Type: model.TypeString, Right: model.RightConfigure}},
+		Kind: "panel", Traits: model.Traits{Tenants: model.Refused}, Settings: []model.Setting{{Name: "name", Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure}},
 		Variables: []model.Variable{{Name: "smoke", Type: model.TypeInt64}, {Name: "heat", Type: model.TypeInt64}, {Name: "damp", Type: model.TypeInt64}},
 	}
 }

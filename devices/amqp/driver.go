@@ -28,26 +28,27 @@ const (
 	eventRefused = "rejected"
 )
 
-func textSetting(name, defaultText, description string) model.Setting {
-	return model.Setting{Name: name, Type: model.TypeString, Default: model.String(defaultText), Right: model.RightConfigure, Description: description}
+func textSetting(name string, means model.Meaning, defaultText, description string) model.Setting {
+	return model.Setting{Name: name, Means: means, Type: model.TypeString, Default: model.String(defaultText), Right: model.RightConfigure, Description: description}
 }
 
 var schema = &model.Schema{
 	Kind: Kind, Description: "Consumes a queue of an AMQP 0-9-1 broker, such as RabbitMQ.",
-	Form: form,
+	Traits: model.Traits{Tenants: model.Refused, Summaries: []string{"last_refused_message"}, OptionalParts: true, Pushed: true},
+	Form:   form,
 	Settings: slices.Concat([]model.Setting{
-		{Name: "url", Type: model.TypeString, Right: model.RightConfigure, Description: "The broker: amqp://HOST:PORT/VHOST, or amqps:// for TLS."},
-		{Name: "queue", Type: model.TypeString, Right: model.RightConfigure, Description: "The queue to consume."},
-		textSetting("user", "", "The user name; empty to sign in with the client certificate."),
+		{Name: "url", Means: model.DirectsSecrets, Type: model.TypeString, Right: model.RightConfigure, Description: "The broker: amqp://HOST:PORT/VHOST, or amqps:// for TLS."},
+		{Name: "queue", Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "The queue to consume."},
+		textSetting("user", model.Connects, "", "The user name; empty to sign in with the client certificate."),
 		{Name: "password", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "The user's password."},
-		textSetting("store_as", "events", "What messages become: events or values."),
-		textSetting("exchange", "", "If set, the queue is declared as durable and bound to this exchange."),
-		textSetting("routing_keys", "#", "Comma-separated binding keys for exchange."),
-		textSetting(devices.SettingProfile, "", "For values: the device profile. Without one, each routing key becomes a context."),
+		textSetting("store_as", model.Plain, "events", "What messages become: events or values."),
+		textSetting("exchange", model.Plain, "", "If set, the queue is declared as durable and bound to this exchange."),
+		textSetting("routing_keys", model.Plain, "#", "Comma-separated binding keys for exchange."),
+		textSetting(devices.SettingProfile, model.Plain, "", "For values: the device profile. Without one, each routing key becomes a context."),
 		mapping.FormatSetting,
-		{Name: "stale_after", Type: model.TypeDuration, Default: model.Duration(5 * time.Minute), Right: model.RightConfigure,
+		{Name: "stale_after", Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(5 * time.Minute), Right: model.RightConfigure,
 			Description: "For values: how long a value stays good without a new message. 0s means forever."},
-		textSetting(devices.SettingCA, "", "Trusted CA certificates for the broker, as PEM text. Empty uses the system's CAs."),
+		textSetting(devices.SettingCA, model.DirectsSecrets, "", "Trusted CA certificates for the broker, as PEM text. Empty uses the system's CAs."),
 	}, devices.ClientTLSSettings()),
 	Variables: []model.Variable{
 		variableMessages:    {Name: "messages", Type: model.TypeInt64, Description: "Messages consumed since the device was started."},
@@ -86,18 +87,13 @@ func Check(p *profiles.Profile) {
 // Driver opens consumers.
 type Driver struct{ Profiles mapping.Profiles }
 
-var _ devices.Confidant = Driver{}
+var _ devices.Driver = Driver{}
 
 // Kind is "amqp".
 func (Driver) Kind() string { return Kind }
 
 // Schema declares what all such devices have.
 func (Driver) Schema() *model.Schema { return schema }
-
-// SecretsGoBy names the settings that decide who receives the password.
-func (Driver) SecretsGoBy() []string {
-	return []string{"url", devices.SettingCA, devices.SettingInsecureSkipVerify, devices.SettingLegacyTLS}
-}
 
 // Open validates the settings.
 func (d Driver) Open(s devices.Settings) (devices.Device, error) {

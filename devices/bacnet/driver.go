@@ -115,12 +115,8 @@ const (
 
 const defaultRate = 20
 
-func setting(name string, defaultValue model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: defaultValue.Type(), Default: defaultValue, Right: model.RightConfigure, Description: description}
-}
-
 func permit(name, description string) model.Setting {
-	return model.Setting{Name: name, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Local: true, Description: description}
+	return model.Setting{Name: name, Means: model.Risk, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Local: true, Description: description}
 }
 
 func variable(name string, t model.Type, description string) model.Variable {
@@ -137,28 +133,29 @@ func optional(name string, t model.Type, description string) model.Field {
 
 var schema = &model.Schema{
 	Kind: Kind, Description: "A building controller that speaks BACnet/IP, or is behind a BACnet router.",
-	Form: form,
+	Traits: model.Traits{Tenants: model.Refused, Summaries: []string{"warning"}},
+	Form:   form,
 	Settings: []model.Setting{
-		setting("address", model.String(""), "HOST or HOST:PORT of the device or its router. Empty or :PORT searches the node's subnets."),
-		{Name: "instance", Type: model.TypeInt64, Right: model.RightConfigure, Description: "The device's instance number, 0 to 4194302."},
-		setting("bbmd", model.String(""), "HOST or HOST:PORT of a BBMD through which to search other subnets."),
-		setting("objects", model.String(""), "Comma-separated patterns of the objects to show, like analog-*,binary-output-3. Empty shows all."),
-		setting("cov", model.Bool(true), "Whether to subscribe to changes of value."),
-		setting("alarms", model.String(alarmsRead), "read asks for the device's alarms, register also adds the node to its recipient lists, and off ignores them."),
-		setting("trend_logs", model.Bool(true), "Whether the device's trend logs fill gaps in history."),
-		setting("write_priority", model.Int64(manualOperator), "The priority of a write that names none: 3 to 16, except 6."),
+		model.Option("address", model.Connects, model.String(""), "HOST or HOST:PORT of the device or its router. Empty or :PORT searches the node's subnets."),
+		{Name: "instance", Means: model.Connects, Type: model.TypeInt64, Right: model.RightConfigure, Description: "The device's instance number, 0 to 4194302."},
+		model.Option("bbmd", model.Connects, model.String(""), "HOST or HOST:PORT of a BBMD through which to search other subnets."),
+		model.Option("objects", model.Plain, model.String(""), "Comma-separated patterns of the objects to show, like analog-*,binary-output-3. Empty shows all."),
+		model.Option("cov", model.Plain, model.Bool(true), "Whether to subscribe to changes of value."),
+		model.Option("alarms", model.Plain, model.String(alarmsRead), "read asks for the device's alarms, register also adds the node to its recipient lists, and off ignores them."),
+		model.Option("trend_logs", model.Plain, model.Bool(true), "Whether the device's trend logs fill gaps in history."),
+		model.Option("write_priority", model.Plain, model.Int64(manualOperator), "The priority of a write that names none: 3 to 16, except 6."),
 		permit("allow_life_safety", "Allows writing and releasing at priorities 1 and 2."),
 		permit("allow_doors", "Allows commands to doors."),
 		permit("allow_schedules", "Allows changes to weekly schedules and relinquish defaults."),
-		{Name: command.SettingStrict, Type: model.TypeBool, Right: model.RightConfigure,
+		{Name: command.SettingStrict, Means: model.Safeguard, Type: model.TypeBool, Right: model.RightConfigure,
 			Description: "Unless this is false, a value outside an object's limits is refused. True also refuses the priorities 3 to 5; only an administrator at the device's own node can set or undo that."},
-		setting("network", model.Int64(0), "The device's network behind the router, only if Who-Is does not find it."),
-		setting("mac", model.String(""), "The device's address on that network: a number, or bytes like 0a:00:00:07:ba:c0."),
-		setting("network_rate", model.Int64(defaultRate), "Requests a second on the device's network, if that is behind a router; 1 to 10000."),
-		setting("local_network", model.Int64(0), "The number of the node's own BACnet network, for alarms=register behind a router that does not report it."),
-		setting("follow_address", model.Bool(true), "Whether to follow the device to another IP address."),
-		setting("listen", model.String(""), "The node's own IP:PORT or :PORT. Empty takes the device's port if that is free."),
-		setting(devices.SettingTimeout, model.Duration(9*time.Second), "The time for one request, which is sent three times; 1ms to 10m."),
+		model.Option("network", model.Connects, model.Int64(0), "The device's network behind the router, only if Who-Is does not find it."),
+		model.Option("mac", model.Connects, model.String(""), "The device's address on that network: a number, or bytes like 0a:00:00:07:ba:c0."),
+		model.Option("network_rate", model.Plain, model.Int64(defaultRate), "Requests a second on the device's network, if that is behind a router; 1 to 10000."),
+		model.Option("local_network", model.Plain, model.Int64(0), "The number of the node's own BACnet network, for alarms=register behind a router that does not report it."),
+		model.Option("follow_address", model.Plain, model.Bool(true), "Whether to follow the device to another IP address."),
+		model.Option("listen", model.Plain, model.String(""), "The node's own IP:PORT or :PORT. Empty takes the device's port if that is free."),
+		model.Option(devices.SettingTimeout, model.Connects, model.Duration(9*time.Second), "The time for one request, which is sent three times; 1ms to 10m."),
 	},
 	Variables: []model.Variable{
 		variableName:         variable("name", model.TypeString, "The device's name."),

@@ -32,23 +32,24 @@ const (
 	functionForget
 )
 
-func textSetting(name, description string) model.Setting {
-	return model.Setting{Name: name, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: description}
+func textSetting(name string, means model.Meaning, description string) model.Setting {
+	return model.Setting{Name: name, Means: means, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: description}
 }
 
 var schema = &model.Schema{
 	Kind: Kind, Description: "A CoAP device, over UDP or DTLS.",
-	Form: form,
+	Traits: model.Traits{Tenants: model.Refused, Summaries: []string{"unreadable"}, OptionalParts: true},
+	Form:   form,
 	Settings: slices.Concat([]model.Setting{
-		{Name: "url", Type: model.TypeString, Right: model.RightConfigure, Description: "The device: coap://HOST:PORT, or coaps://HOST:PORT for DTLS."},
-		textSetting("resources", "Without a profile: paths like /sensors/temp, separated by commas. Each becomes a context."),
-		textSetting(devices.SettingProfile, "The device profile: which resources are points."),
+		{Name: "url", Means: model.DirectsSecrets, Type: model.TypeString, Right: model.RightConfigure, Description: "The device: coap://HOST:PORT, or coaps://HOST:PORT for DTLS."},
+		textSetting("resources", model.Plain, "Without a profile: paths like /sensors/temp, separated by commas. Each becomes a context."),
+		textSetting(devices.SettingProfile, model.Plain, "The device profile: which resources are points."),
 		mapping.FormatSetting,
-		{Name: "observe", Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
+		{Name: "observe", Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
 			Description: "Whether the device is asked to report changes between polls."},
-		textSetting("psk_identity", "For DTLS with a pre-shared key: the client's identity."),
+		textSetting("psk_identity", model.Connects, "For DTLS with a pre-shared key: the client's identity."),
 		{Name: "psk", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "The pre-shared key, as text or as hex:0a1b2c."},
-		textSetting(devices.SettingCA, "For DTLS with certificates: trusted CA certificates, as PEM text. Empty uses the system's CAs."),
+		textSetting(devices.SettingCA, model.DirectsSecrets, "For DTLS with certificates: trusted CA certificates, as PEM text. Empty uses the system's CAs."),
 	}, slices.DeleteFunc(devices.ClientTLSSettings(), func(s model.Setting) bool { return s.Name == devices.SettingLegacyTLS })),
 	Variables: []model.Variable{
 		variableObserved:      {Name: "observed", Type: model.TypeInt64, Description: "How many resources report their changes."},
@@ -65,18 +66,13 @@ var schema = &model.Schema{
 // Driver opens CoAP clients.
 type Driver struct{ Profiles mapping.Profiles }
 
-var _ devices.Confidant = Driver{}
+var _ devices.Driver = Driver{}
 
 // Kind is "coap".
 func (Driver) Kind() string { return Kind }
 
 // Schema declares what all such devices have.
 func (Driver) Schema() *model.Schema { return schema }
-
-// SecretsGoBy names the settings that decide which server the keys are used with.
-func (Driver) SecretsGoBy() []string {
-	return []string{"url", devices.SettingCA, devices.SettingInsecureSkipVerify}
-}
 
 // Open validates the settings.
 func (d Driver) Open(s devices.Settings) (devices.Device, error) {

@@ -32,17 +32,18 @@ var variableFirstExpiry = firstCertificate + len(devices.CertificateVariables())
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A name server, monitored with a DNS query.",
+	Traits:      model.Traits{Tenants: model.Allowed, Testable: true},
 	Form:        form,
 	Settings: slices.Concat([]model.Setting{
-		configure("server", model.String(""), "Address or host name of the name server, with an optional port. The default is 53, or 853 for TLS."),
-		configure("name", model.String(""), "Name to query. For the type PTR it can be an IP address."),
-		configure("type", model.String("A"), "Record type: A, AAAA, MX, TXT, NS, SOA, PTR, SRV, CNAME or CAA."),
-		configure("transport", model.String(transportUDP), "Transport: udp (with TCP fallback for truncated responses), tcp or tls."),
-		configure("recursion", model.Bool(true), "Request recursion. Set to false for authoritative servers."),
-		configure("attempts", model.Int64(2), "Number of attempts for a UDP query within the timeout, 1 to 10."),
-		configure("expected_rcode", model.String("NOERROR"), "Expected response code: NOERROR (with records of the type), NODATA (NOERROR without any), NXDOMAIN, REFUSED or another DNS code."),
-		configure("expected_answers", model.String(""), "Records that the response must contain, one per line, written as in the variable answers. Empty accepts any."),
-		configure("answers_exactly", model.Bool(false), "Fail if the response has records other than those in expected_answers."),
+		model.Option("server", model.Connects, model.String(""), "Address or host name of the name server, with an optional port. The default is 53, or 853 for TLS."),
+		model.Option("name", model.Plain, model.String(""), "Name to query. For the type PTR it can be an IP address."),
+		model.Option("type", model.Plain, model.String("A"), "Record type: A, AAAA, MX, TXT, NS, SOA, PTR, SRV, CNAME or CAA."),
+		model.Option("transport", model.Connects, model.String(transportUDP), "Transport: udp (with TCP fallback for truncated responses), tcp or tls."),
+		model.Option("recursion", model.Plain, model.Bool(true), "Request recursion. Set to false for authoritative servers."),
+		model.Option("attempts", model.Plain, model.Int64(2), "Number of attempts for a UDP query within the timeout, 1 to 10."),
+		model.Option("expected_rcode", model.Plain, model.String("NOERROR"), "Expected response code: NOERROR (with records of the type), NODATA (NOERROR without any), NXDOMAIN, REFUSED or another DNS code."),
+		model.Option("expected_answers", model.Plain, model.String(""), "Records that the response must contain, one per line, written as in the variable answers. Empty accepts any."),
+		model.Option("answers_exactly", model.Plain, model.Bool(false), "Fail if the response has records other than those in expected_answers."),
 	}, devices.CertificateSettings()),
 	Variables: slices.Concat([]model.Variable{
 		variableRcode:         {Name: "rcode", Type: model.TypeString, Description: "Response code, such as NOERROR, NXDOMAIN or SERVFAIL."},
@@ -57,10 +58,6 @@ var schema = &model.Schema{
 		variableAttemptsUsed:  {Name: "attempts_used", Type: model.TypeInt64, Description: "Number of attempts until the query was answered."},
 		variableServerAddress: {Name: "server_address", Type: model.TypeString, Description: "Address and port that were queried."},
 	}, devices.CertificateVariables(), devices.FirstExpiryVariables()),
-}
-
-func configure(name string, defaultValue model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: defaultValue.Type(), Description: description, Default: defaultValue, Right: model.RightConfigure}
 }
 
 // The values of the setting transport.

@@ -50,16 +50,17 @@ const (
 var nagiosSchema = &model.Schema{
 	Kind:        NagiosKind,
 	Description: "A check by a Nagios or Icinga plugin.",
+	Traits:      model.Traits{Tenants: model.Refused, Summaries: []string{"problems"}},
 	Form:        programForm,
 	Settings: []model.Setting{
-		local("program", "The plugin: an absolute path in the folder exec of the node's directory, or one that the file exec/"+allowedFile+" allows.", false),
-		local("arguments", "Arguments of the plugin, one per line. There is no shell; $NAME$ stands for a variable of environment or secret_environment.", false),
-		local("environment", "Environment variables, one NAME=value per line. The node adds PATH, HOME, TMPDIR and LANG, and passes on none of its own.", false),
-		local("secret_environment", "Environment variables with secret values, one NAME=value per line.", true),
+		local("program", model.Plain, "The plugin: an absolute path in the folder exec of the node's directory, or one that the file exec/"+allowedFile+" allows.", false),
+		local("arguments", model.Plain, "Arguments of the plugin, one per line. There is no shell; $NAME$ stands for a variable of environment or secret_environment.", false),
+		local("environment", model.Plain, "Environment variables, one NAME=value per line. The node adds PATH, HOME, TMPDIR and LANG, and passes on none of its own.", false),
+		local("secret_environment", model.Plain, "Environment variables with secret values, one NAME=value per line.", true),
 		// The usual defaults would kill a plugin before its own timeout of 10 s lets it say what is wrong.
-		{Name: devices.SettingPollInterval, Type: model.TypeDuration, Default: model.Duration(time.Minute), Right: model.RightConfigure,
+		{Name: devices.SettingPollInterval, Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(time.Minute), Right: model.RightConfigure,
 			Description: "Interval between runs of the plugin, 10ms to 720h."},
-		{Name: devices.SettingTimeout, Type: model.TypeDuration, Default: model.Duration(time.Minute), Right: model.RightConfigure,
+		{Name: devices.SettingTimeout, Means: model.Connects, Type: model.TypeDuration, Default: model.Duration(time.Minute), Right: model.RightConfigure,
 			Description: "Time after which the plugin is killed and the check is critical, 1ms to 10m."},
 	},
 	Variables: []model.Variable{

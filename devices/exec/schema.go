@@ -25,13 +25,14 @@ const (
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A local program that prints measurements.",
+	Traits:      model.Traits{Tenants: model.Refused},
 	Form:        form,
 	Settings: []model.Setting{
-		local("program", "The program to run: an absolute path in the folder exec of the node's directory.", false),
-		local("arguments", "Arguments of the program, one per line. There is no shell expansion.", false),
-		local("environment", "Environment variables, one NAME=value per line. The node adds PATH, HOME, TMPDIR and LANG, and passes on none of its own.", false),
-		local("secret_environment", "Environment variables with secret values, one NAME=value per line.", true),
-		{Name: "points", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+		local("program", model.Plain, "The program to run: an absolute path in the folder exec of the node's directory.", false),
+		local("arguments", model.Plain, "Arguments of the program, one per line. There is no shell expansion.", false),
+		local("environment", model.Plain, "Environment variables, one NAME=value per line. The node adds PATH, HOME, TMPDIR and LANG, and passes on none of its own.", false),
+		local("secret_environment", model.Plain, "Environment variables with secret values, one NAME=value per line.", true),
+		{Name: "points", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "Values that the program prints, one \"name:type\" or \"name:type:unit\" per line. The types are bool, int64, float64, string, duration and time."},
 	},
 	Variables: []model.Variable{
@@ -41,8 +42,8 @@ var schema = &model.Schema{
 
 // local declares a setting that controls what runs on this machine, and so cannot be set over a
 // link.
-func local(name, description string, secret bool) model.Setting {
-	s := model.Setting{Name: name, Type: model.TypeString, Description: description, Right: model.RightAdminister, Local: true, Secret: secret}
+func local(name string, means model.Meaning, description string, secret bool) model.Setting {
+	s := model.Setting{Name: name, Means: means, Type: model.TypeString, Description: description, Right: model.RightAdminister, Local: true, Secret: secret}
 	if !secret {
 		s.Default = model.String("")
 	}

@@ -49,13 +49,14 @@ var parts = []struct {
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A collector of NetFlow v5 and v9, IPFIX and sFlow v5 records over UDP.",
+	Traits:      model.Traits{Tenants: model.Refused, Lossy: true},
 	Form:        form,
 	Settings: []model.Setting{
-		configure("listen", model.String(":2055"), "UDP address to listen on, for all formats: HOST:PORT, or :PORT for all addresses of this machine."),
-		configure("window", model.Duration(time.Minute), "Period over which flow records are summed into events, 1s to 1h."),
-		configure("group_by", model.String("source,destination,protocol,destination_port"),
+		model.Option("listen", model.Plain, model.String(":2055"), "UDP address to listen on, for all formats: HOST:PORT, or :PORT for all addresses of this machine."),
+		model.Option("window", model.Plain, model.Duration(time.Minute), "Period over which flow records are summed into events, 1s to 1h."),
+		model.Option("group_by", model.Plain, model.String("source,destination,protocol,destination_port"),
 			"Comma-separated fields by which records are grouped: source, destination, protocol, source_port, destination_port, input, output, exporter."),
-		configure("top", model.Int64(1000), "Number of groups with the most bytes that get their own event in each window, 1 to 10000. The rest is summed into one event per exporter."),
+		model.Option("top", model.Plain, model.Int64(1000), "Number of groups with the most bytes that get their own event in each window, 1 to 10000. The rest is summed into one event per exporter."),
 	},
 	Variables: []model.Variable{
 		variableReceived:     counter("received", "Flow records received, including sFlow packet samples."),
@@ -93,10 +94,6 @@ var sums = []model.Field{
 	{Name: "sampling_rate", Type: model.TypeInt64, Optional: true, Description: "Sampling rate: one in this many packets. The highest among the records."},
 	{Name: "sampled_bytes", Type: model.TypeInt64, Unit: "B", Optional: true, Description: "Bytes as reported, before multiplying by the sampling rate."},
 	{Name: "sampled_packets", Type: model.TypeInt64, Optional: true, Description: "Packets as reported, before multiplying by the sampling rate."},
-}
-
-func configure(name string, defaultValue model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: defaultValue.Type(), Default: defaultValue, Right: model.RightConfigure, Description: description}
 }
 
 func counter(name, description string) model.Variable {

@@ -33,13 +33,14 @@ const (
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "The machine on which the node runs.",
+	Traits:      model.Traits{Tenants: model.Refused},
 	Form:        form,
 	Settings: []model.Setting{
-		{Name: "disks", Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "Show a child for each local disk, below disks."},
-		{Name: "interfaces", Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "Show a child for each network interface, below interfaces."},
+		{Name: "disks", Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "Show a child for each local disk, below disks."},
+		{Name: "interfaces", Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "Show a child for each network interface, below interfaces."},
 		devices.MemberSetting,
 		devices.WatchProcessesSetting,
-		{Name: "systemd", Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "Show a child for each failed systemd unit, below systemd_units."},
+		{Name: "systemd", Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "Show a child for each failed systemd unit, below systemd_units."},
 	},
 	Variables: []model.Variable{
 		variableCPUPercent:        {Name: "cpu_percent", Type: model.TypeFloat64, Unit: "%", Description: "CPU utilization of all cores since the last poll."},

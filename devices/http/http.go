@@ -41,11 +41,6 @@ func (Driver) Expectations() []string {
 // Schema declares the device.
 func (Driver) Schema() *model.Schema { return schema }
 
-// SecretsGoBy names the settings that determine where credentials are sent.
-func (Driver) SecretsGoBy() []string {
-	return []string{"url", "headers", "proxy", devices.SettingCA, devices.SettingServerName, devices.SettingInsecureSkipVerify, devices.SettingLegacyTLS}
-}
-
 // Open makes the device. Nothing is connected before the first poll.
 func (d Driver) Open(settings devices.Settings) (devices.Device, error) {
 	o, err := parse(settings)

@@ -38,12 +38,13 @@ const joinTimeout = 8 * time.Second
 
 var schema = &model.Schema{
 	Kind: Kind, Description: "Consumes a Kafka topic as events, alone or shared with other nodes.",
-	Form: form,
+	Traits: model.Traits{Tenants: model.Refused},
+	Form:   form,
 	Settings: slices.Concat(consumer.Settings, []model.Setting{
-		consumer.Required("topic", "The topic to consume. It must exist."),
-		consumer.Setting("group", model.String(""), "The consumer group; banyan-TOPIC if empty. Nodes with the same group share the records."),
-		consumer.Setting("mechanism", model.String("scram-sha-512"), "SASL mechanism, used with a username: scram-sha-512, scram-sha-256 or plain."),
-		consumer.Setting("session_timeout", model.Duration(45*time.Second), "How long the partitions of a silent node wait for it before other nodes take them, 1s to 30m."),
+		model.TextOption("topic", model.Plain, "The topic to consume. It must exist."),
+		model.Option("group", model.Plain, model.String(""), "The consumer group; banyan-TOPIC if empty. Nodes with the same group share the records."),
+		model.Option("mechanism", model.DirectsSecrets, model.String("scram-sha-512"), "SASL mechanism, used with a username: scram-sha-512, scram-sha-256 or plain."),
+		model.Option("session_timeout", model.Plain, model.Duration(45*time.Second), "How long the partitions of a silent node wait for it before other nodes take them, 1s to 30m."),
 	}),
 	Variables: slices.Concat(consumer.Variables, []model.Variable{
 		{Name: "partitions", Type: model.TypeInt64, Description: "Number of partitions that are assigned to this node."},
@@ -61,16 +62,13 @@ type Driver struct {
 	LastRestore consumer.LastRestore
 }
 
-var _ devices.Confidant = Driver{}
+var _ devices.Driver = Driver{}
 
 // Kind is "kafka".
 func (Driver) Kind() string { return Kind }
 
 // Schema declares what all such devices have.
 func (Driver) Schema() *model.Schema { return schema }
-
-// SecretsGoBy names the settings that decide who can read the password.
-func (Driver) SecretsGoBy() []string { return []string{"address", "tls", "ca", "mechanism"} }
 
 // Open validates the settings.
 func (driver Driver) Open(s devices.Settings) (devices.Device, error) {

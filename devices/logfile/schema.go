@@ -64,19 +64,20 @@ const (
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "Follows text log files, and turns each line into an event.",
+	Traits:      model.Traits{Tenants: model.Refused},
 	Form:        form,
 	Settings: []model.Setting{
-		{Name: "path", Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister, Local: true,
+		{Name: "path", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister, Local: true,
 			Description: "Absolute path of the file. A * in the file name matches up to 100 files."},
-		configure("format", model.String(formatAuto), "Line format: auto (detects the common formats), line, syslog, apache, json or pattern."),
-		configure("pattern", model.String(""), "For the format pattern: a regular expression (RE2) whose groups time, severity, source and message have that meaning; other named groups become fields."),
-		configure("time_layout", model.String(""), "Format of the pattern's time group, as a Go layout like \"02.01.2006 15:04:05\". Empty accepts ISO 8601 and Unix times."),
-		configure("multiline", model.String(""), "A regular expression (RE2) for the first line of an event; the lines that do not match belong to the event before them."),
-		configure("from_beginning", model.Bool(false), "At the very first start, read existing files from the beginning instead of the end."),
-		configure("timezone", model.String(""), "Time zone of times that do not name one, like Europe/Berlin; empty for that of the node."),
-		configure("source", model.String(""), "Event source for lines that name no host."),
-		configure("encoding", model.String("auto"), "Character encoding, like utf-8, utf-16le, windows-1251 or shift_jis. auto detects UTF-8, UTF-16 and Windows-1252."),
-		configure("date_order", model.String(""), "Order of day, month and year in dates like 01/02/2026: dmy, mdy or ymd. If empty, ambiguous dates are not used."),
+		model.Option("format", model.Plain, model.String(formatAuto), "Line format: auto (detects the common formats), line, syslog, apache, json or pattern."),
+		model.Option("pattern", model.Plain, model.String(""), "For the format pattern: a regular expression (RE2) whose groups time, severity, source and message have that meaning; other named groups become fields."),
+		model.Option("time_layout", model.Plain, model.String(""), "Format of the pattern's time group, as a Go layout like \"02.01.2006 15:04:05\". Empty accepts ISO 8601 and Unix times."),
+		model.Option("multiline", model.Plain, model.String(""), "A regular expression (RE2) for the first line of an event; the lines that do not match belong to the event before them."),
+		model.Option("from_beginning", model.Plain, model.Bool(false), "At the very first start, read existing files from the beginning instead of the end."),
+		model.Option("timezone", model.Plain, model.String(""), "Time zone of times that do not name one, like Europe/Berlin; empty for that of the node."),
+		model.Option("source", model.Plain, model.String(""), "Event source for lines that name no host."),
+		model.Option("encoding", model.Plain, model.String("auto"), "Character encoding, like utf-8, utf-16le, windows-1251 or shift_jis. auto detects UTF-8, UTF-16 and Windows-1252."),
+		model.Option("date_order", model.Plain, model.String(""), "Order of day, month and year in dates like 01/02/2026: dmy, mdy or ymd. If empty, ambiguous dates are not used."),
 		devices.MemberSetting,
 		shipper.Setting("Whether the JSON keys of journald, syslog-ng and other log shippers, and rsyslog's escapes such as #012, are interpreted."),
 	},
@@ -92,10 +93,6 @@ var schema = &model.Schema{
 		variableUnknownTime:     {Name: "unknown_time", Type: model.TypeInt64, Description: "Events stored without their own time because its zone, date order or form is unclear."},
 		variableUnknownEncoding: {Name: "unknown_encoding", Type: model.TypeInt64, Description: "Events that are not valid in the expected encoding; their raw bytes are stored as well."},
 	},
-}
-
-func configure(name string, defaultValue model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: defaultValue.Type(), Default: defaultValue, Right: model.RightConfigure, Description: description}
 }
 
 // options are the parsed settings.

@@ -90,12 +90,13 @@ const functionRead = 0
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A Modbus TCP or RTU device, connected directly or through a gateway.",
+	Traits:      model.Traits{Tenants: model.Allowed, Testable: true},
 	Form:        form,
 	Settings: append([]model.Setting{
-		{Name: "address", Type: model.TypeString, Right: model.RightConfigure, Description: "HOST or HOST:PORT. The default port is 502."},
-		{Name: "unit", Type: model.TypeInt64, Default: model.Int64(1), Right: model.RightConfigure,
+		{Name: "address", Means: model.Connects, Type: model.TypeString, Right: model.RightConfigure, Description: "HOST or HOST:PORT. The default port is 502."},
+		{Name: "unit", Means: model.Connects, Type: model.TypeInt64, Default: model.Int64(1), Right: model.RightConfigure,
 			Description: "Unit identifier, 0 to 255. It selects a device behind a gateway; most other devices ignore it."},
-		{Name: "profile", Type: model.TypeString, Right: model.RightConfigure, Description: "Device profile, which defines the registers and their meaning."},
+		{Name: "profile", Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "Device profile, which defines the registers and their meaning."},
 	}, connectionSettings...),
 	Variables: []model.Variable{
 		variableRequests:   {Name: "requests", Type: model.TypeInt64, Description: "Requests that were sent since the device was started."},

@@ -14,21 +14,17 @@ const maxDelay = time.Minute
 // connectionSettings say how a device is reached and what it needs. A point of the same name hides
 // one, so these avoid names that meters have registers for, such as baud_rate and parity.
 var connectionSettings = []model.Setting{
-	setting("framing", model.String("tcp"), "tcp for Modbus TCP, or rtu for a serial server that passes RTU frames through TCP unchanged."),
-	{Name: "serial_device", Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister, Local: true,
+	model.Option("framing", model.Connects, model.String("tcp"), "tcp for Modbus TCP, or rtu for a serial server that passes RTU frames through TCP unchanged."),
+	{Name: "serial_device", Means: model.Connects, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister, Local: true,
 		Description: "Instead of address: the serial port for Modbus RTU, like /dev/ttyUSB0."},
-	setting("serial_parameters", model.String("19200 8E1"), "Baud rate, data bits, parity (N, E or O) and stop bits of the serial port."),
-	setting("connect_delay", model.Duration(0), "Time between connecting and the first request, for devices that lose what comes earlier."),
-	setting("request_pause", model.Duration(0), "Minimum time between a response and the next request."),
-	setting("request_timeout", model.Duration(0), "How long one response may take; 0 allows all of timeout, or half of it while other units wait."),
-	setting("write_function", model.String(writeAuto), "For one register or coil: single (function 6 or 5), multiple (16 or 15), or auto, which tries them in this order."),
-	setting("check_unit", model.Bool(true), "False accepts responses with any unit identifier; behind a gateway that may be another device's data."),
-	setting("check_transaction", model.Bool(true), "False accepts Modbus TCP responses with any transaction identifier."),
-	setting("share_connection", model.Bool(true), "False gives the device its own TCP connection instead of the one that all devices with its address share."),
-}
-
-func setting(name string, defaultValue model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: defaultValue.Type(), Default: defaultValue, Right: model.RightConfigure, Description: description}
+	model.Option("serial_parameters", model.Connects, model.String("19200 8E1"), "Baud rate, data bits, parity (N, E or O) and stop bits of the serial port."),
+	model.Option("connect_delay", model.Connects, model.Duration(0), "Time between connecting and the first request, for devices that lose what comes earlier."),
+	model.Option("request_pause", model.Connects, model.Duration(0), "Minimum time between a response and the next request."),
+	model.Option("request_timeout", model.Connects, model.Duration(0), "How long one response may take; 0 allows all of timeout, or half of it while other units wait."),
+	model.Option("write_function", model.Plain, model.String(writeAuto), "For one register or coil: single (function 6 or 5), multiple (16 or 15), or auto, which tries them in this order."),
+	model.Option("check_unit", model.Connects|model.Safeguard, model.Bool(true), "False accepts responses with any unit identifier; behind a gateway that may be another device's data."),
+	model.Option("check_transaction", model.Connects|model.Safeguard, model.Bool(true), "False accepts Modbus TCP responses with any transaction identifier."),
+	model.Option("share_connection", model.Connects, model.Bool(true), "False gives the device its own TCP connection instead of the one that all devices with its address share."),
 }
 
 // parseOptions checks resolved settings.

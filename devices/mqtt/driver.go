@@ -41,11 +41,6 @@ func (Driver) Kind() string { return Kind }
 // Schema declares what all such devices have.
 func (Driver) Schema() *model.Schema { return schema }
 
-// SecretsGoBy names the settings that decide who receives the credentials.
-func (Driver) SecretsGoBy() []string {
-	return []string{"url", "ca", devices.SettingInsecureSkipVerify, devices.SettingLegacyTLS}
-}
-
 // The driver's variables.
 const (
 	variableConnected = iota
@@ -64,41 +59,42 @@ const (
 
 // StrictSetting declares command.SettingStrict for the driver and for the broker.
 var StrictSetting = model.Setting{
-	Name: command.SettingStrict, Type: model.TypeBool, Right: model.RightConfigure,
+	Name: command.SettingStrict, Means: model.Safeguard, Type: model.TypeBool, Right: model.RightConfigure,
 	Description: "Unless this is false, a value outside the limits that a device declares is refused. True also refuses a command that the device is expected to ignore.",
 }
 
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A client of an MQTT broker, which turns messages into values.",
+	Traits:      model.Traits{Tenants: model.Allowed, Summaries: []string{"last_refused_message"}, OptionalParts: true, Pushed: true},
 	Form:        form,
 	Settings: slices.Concat([]model.Setting{
-		{Name: "url", Type: model.TypeString, Right: model.RightConfigure, Description: "The broker: mqtt://HOST:PORT, mqtts:// for TLS, ws:// or wss:// for WebSocket; the default ports are 1883, 8883, 80 and 443."},
-		{Name: "client_id", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+		{Name: "url", Means: model.DirectsSecrets, Type: model.TypeString, Right: model.RightConfigure, Description: "The broker: mqtt://HOST:PORT, mqtts:// for TLS, ws:// or wss:// for WebSocket; the default ports are 1883, 8883, 80 and 443."},
+		{Name: "client_id", Means: model.Connects, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "MQTT client ID. Empty generates a random one."},
-		{Name: "user", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: "User name for the broker, if it requires one."},
+		{Name: "user", Means: model.Connects, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: "User name for the broker, if it requires one."},
 		{Name: "password", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "Password for the broker."},
-		{Name: "ca", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+		{Name: "ca", Means: model.DirectsSecrets, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "Trusted CA certificates for the broker, as PEM text. Empty uses the system's CAs."},
-		{Name: "profile", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: "Device profile, which maps topics to points."},
-		{Name: "topics", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+		{Name: "profile", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: "Device profile, which maps topics to points."},
+		{Name: "topics", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "Without a profile: comma-separated topic filters, which can use the wildcards + and #. Each topic becomes a context."},
-		{Name: "max_topics", Type: model.TypeInt64, Default: model.Int64(1000), Right: model.RightConfigure, Description: "Maximum number of topics or table rows, 1 to 20000."},
-		{Name: "sparkplug", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+		{Name: "max_topics", Means: model.Plain, Type: model.TypeInt64, Default: model.Int64(1000), Right: model.RightConfigure, Description: "Maximum number of topics or table rows, 1 to 20000."},
+		{Name: "sparkplug", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "GROUP/EDGE-NODE of a Sparkplug B edge node, in place of a profile and topics."},
-		{Name: "host_id", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+		{Name: "host_id", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "Sparkplug host application ID to announce, for edge nodes that wait for a primary host."},
-		{Name: "mqtt_version", Type: model.TypeString, Default: model.String("auto"), Right: model.RightConfigure,
+		{Name: "mqtt_version", Means: model.Connects, Type: model.TypeString, Default: model.String("auto"), Right: model.RightConfigure,
 			Description: "5, 3.1.1 or 3.1; auto tries 5 and then 3.1.1."},
-		{Name: "discover", Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
+		{Name: "discover", Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
 			Description: "With topics: make a variable of each JSON field, and recognize Zigbee2MQTT, Tasmota and Shelly devices."},
-		{Name: SettingSleeping, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+		{Name: SettingSleeping, Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "With discover: devices that are offline between their reports, separated by commas, like garden/#=1h."},
-		{Name: SettingPlainData, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+		{Name: SettingPlainData, Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "With discover: topic filters, separated by commas, whose messages never mean that a device is offline. FILTER:online says so of that field only."},
-		{Name: SettingIgnore, Type: model.TypeString, Default: model.String(DefaultIgnored), Right: model.RightConfigure,
+		{Name: SettingIgnore, Means: model.Plain, Type: model.TypeString, Default: model.String(DefaultIgnored), Right: model.RightConfigure,
 			Description: "With discover: topic filters, separated by commas, whose messages get no context."},
-		{Name: SettingOperateOutputs, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
+		{Name: SettingOperateOutputs, Means: model.Risk, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
 			Description: "With discover: let the right operate set the outputs of Zigbee2MQTT, Tasmota and Shelly devices."},
 		StrictSetting,
 	}, devices.ClientTLSSettings()),

@@ -28,12 +28,13 @@ var (
 
 var schema = &model.Schema{
 	Kind: Kind, Description: "Consumes a NATS JetStream stream as events, alone or shared with other nodes.",
-	Form: form,
+	Traits: model.Traits{Tenants: model.Refused},
+	Form:   form,
 	Settings: slices.Concat(consumer.Settings, []model.Setting{
-		consumer.Required("stream", "The stream to consume. It must exist."),
-		consumer.Setting("group", model.String("banyan"), "The durable consumer. Nodes with the same group share the messages."),
-		consumer.Setting("subject", model.String(""), "Reads only this subject of the stream, which may have the wildcards * and >."),
-		consumer.Setting("ack_wait", model.Duration(45*time.Second), "For a new group: how long the messages of a silent node wait for it before other nodes take them, 1s to 30m."),
+		model.TextOption("stream", model.Plain, "The stream to consume. It must exist."),
+		model.Option("group", model.Plain, model.String("banyan"), "The durable consumer. Nodes with the same group share the messages."),
+		model.Option("subject", model.Plain, model.String(""), "Reads only this subject of the stream, which may have the wildcards * and >."),
+		model.Option("ack_wait", model.Plain, model.Duration(45*time.Second), "For a new group: how long the messages of a silent node wait for it before other nodes take them, 1s to 30m."),
 		consumer.Secret("token", "A token, instead of username and password."),
 		consumer.Secret("credentials", "The content of a .creds file, instead of username and password."),
 	}),
@@ -50,16 +51,13 @@ type Driver struct {
 	LastRestore consumer.LastRestore
 }
 
-var _ devices.Confidant = Driver{}
+var _ devices.Driver = Driver{}
 
 // Kind is "nats".
 func (Driver) Kind() string { return Kind }
 
 // Schema declares what all such devices have.
 func (Driver) Schema() *model.Schema { return schema }
-
-// SecretsGoBy names the settings that decide who can read the password or the token.
-func (Driver) SecretsGoBy() []string { return []string{"address", "tls", "ca"} }
 
 // Open validates the settings.
 func (driver Driver) Open(s devices.Settings) (_ devices.Device, err error) {

@@ -44,33 +44,34 @@ const (
 	functionAcceptNamespaces
 )
 
-func textSetting(name, defaultText, description string) model.Setting {
-	return model.Setting{Name: name, Type: model.TypeString, Default: model.String(defaultText), Right: model.RightConfigure, Description: description}
+func textSetting(name string, means model.Meaning, defaultText, description string) model.Setting {
+	return model.Setting{Name: name, Means: means, Type: model.TypeString, Default: model.String(defaultText), Right: model.RightConfigure, Description: description}
 }
 
 var schema = &model.Schema{
 	Kind: Kind, Description: "An OPC UA server, such as a PLC.",
-	Form: form,
+	Traits: model.Traits{Tenants: model.Refused},
+	Form:   form,
 	Settings: []model.Setting{
-		{Name: "url", Type: model.TypeString, Right: model.RightConfigure, Description: "The server, like opc.tcp://plc.example.com:4840."},
-		textSetting("security", "encrypt", "encrypt, sign or none."),
-		textSetting("server_fingerprint", "", "SHA-256 fingerprint of the server's certificate. Until it is trusted, last_error shows it."),
-		textSetting("user", "", "The user name; empty for anonymous access."),
+		{Name: "url", Means: model.DirectsSecrets, Type: model.TypeString, Right: model.RightConfigure, Description: "The server, like opc.tcp://plc.example.com:4840."},
+		textSetting("security", model.DirectsSecrets, "encrypt", "encrypt, sign or none.").WeakenedBy("sign", "none"),
+		textSetting("server_fingerprint", model.DirectsSecrets, "", "SHA-256 fingerprint of the server's certificate. Until it is trusted, last_error shows it."),
+		textSetting("user", model.Connects, "", "The user name; empty for anonymous access."),
 		{Name: "password", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "The user's password."},
-		textSetting(devices.SettingProfile, "", "The device profile. Without one, the server's variables are discovered."),
-		textSetting("nodes", "", "Without a profile: IDs of the objects to discover, separated by commas. Empty is the folder Objects."),
-		{Name: "max_nodes", Type: model.TypeInt64, Default: model.Int64(2000), Right: model.RightConfigure,
+		textSetting(devices.SettingProfile, model.Plain, "", "The device profile. Without one, the server's variables are discovered."),
+		textSetting("nodes", model.Plain, "", "Without a profile: IDs of the objects to discover, separated by commas. Empty is the folder Objects."),
+		{Name: "max_nodes", Means: model.Plain, Type: model.TypeInt64, Default: model.Int64(2000), Right: model.RightConfigure,
 			Description: "Maximum number of objects and variables to discover, 1 to 20000."},
-		{Name: "interval", Type: model.TypeDuration, Default: model.Duration(time.Second), Right: model.RightConfigure,
+		{Name: "interval", Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(time.Second), Right: model.RightConfigure,
 			Description: "How often the server samples values and reports changes, 10ms to 10s."},
-		textSetting("security_policy", "auto", "auto takes the strongest of Aes256_Sha256_RsaPss, Basic256Sha256 and Aes128_Sha256_RsaOaep."),
-		textSetting(devices.SettingCA, "", "Instead of server_fingerprint: PEM text of the authorities that may have signed the server's certificate."),
-		textSetting(devices.SettingClientCertificate, "", "PEM text of an RSA application certificate; empty for one that the node generates."),
+		textSetting("security_policy", model.DirectsSecrets, "auto", "auto takes the strongest of Aes256_Sha256_RsaPss, Basic256Sha256 and Aes128_Sha256_RsaOaep."),
+		textSetting(devices.SettingCA, model.DirectsSecrets, "", "Instead of server_fingerprint: PEM text of the authorities that may have signed the server's certificate."),
+		textSetting(devices.SettingClientCertificate, model.Connects, "", "PEM text of an RSA application certificate; empty for one that the node generates."),
 		{Name: devices.SettingClientKey, Type: model.TypeString, Secret: true, Right: model.RightConfigure,
 			Description: "PEM text of that certificate's private key, not encrypted."},
-		{Name: "source_time", Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
+		{Name: "source_time", Means: model.Plain, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
 			Description: "Whether source timestamps are right, so that values are stored at those times even if they come late or out of order."},
-		{Name: command.SettingStrict, Type: model.TypeBool, Right: model.RightConfigure,
+		{Name: command.SettingStrict, Means: model.Safeguard, Type: model.TypeBool, Right: model.RightConfigure,
 			Description: "Unless this is false, a value outside a variable's EURange is refused. True also refuses a value if the EURange cannot be read."},
 	},
 	Variables: []model.Variable{
@@ -116,8 +117,7 @@ type Driver struct {
 }
 
 var (
-	_ devices.Confidant = Driver{}
-	_ devices.Reserver  = Driver{}
+	_ devices.Reserver = Driver{}
 )
 
 // Reserved lists the names that no point of a profile can have.
@@ -133,11 +133,6 @@ func (Driver) Kind() string { return Kind }
 
 // Schema declares what all such devices have.
 func (Driver) Schema() *model.Schema { return schema }
-
-// SecretsGoBy names the settings that decide who receives the password.
-func (Driver) SecretsGoBy() []string {
-	return []string{"url", "security", "security_policy", "server_fingerprint", devices.SettingCA}
-}
 
 // Open validates the settings.
 func (d Driver) Open(s devices.Settings) (devices.Device, error) {

@@ -33,14 +33,15 @@ const (
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A host monitored by ping.",
+	Traits:      model.Traits{Tenants: model.Allowed, Testable: true},
 	Form:        form,
 	Settings: []model.Setting{
-		configure("host", model.String(""), "", "The host's address or name."),
-		configure("family", model.String(familyAny), "", "Address family to use for a host name: ipv4, ipv6, or any for the resolver's first answer."),
-		configure("probes", model.Int64(5), "", "Number of pings per poll, 1 to 100."),
-		configure("spacing", model.Duration(50*time.Millisecond), "", "Interval between the pings of a poll, at least 5ms."),
-		configure("reply_wait", model.Duration(time.Second), "", "Timeout for each reply. Later replies count as lost."),
-		configure("size", model.Int64(56), "B", "Bytes of data in each ping, 16 to 8972."),
+		configure("host", model.Connects, model.String(""), "", "The host's address or name."),
+		configure("family", model.Connects, model.String(familyAny), "", "Address family to use for a host name: ipv4, ipv6, or any for the resolver's first answer."),
+		configure("probes", model.Plain, model.Int64(5), "", "Number of pings per poll, 1 to 100."),
+		configure("spacing", model.Plain, model.Duration(50*time.Millisecond), "", "Interval between the pings of a poll, at least 5ms."),
+		configure("reply_wait", model.Plain, model.Duration(time.Second), "", "Timeout for each reply. Later replies count as lost."),
+		configure("size", model.Plain, model.Int64(56), "B", "Bytes of data in each ping, 16 to 8972."),
 	},
 	Variables: []model.Variable{
 		variableLoss:        {Name: "loss", Type: model.TypeFloat64, Unit: "%", Description: "Percentage of the last poll's pings that were not answered."},
@@ -59,8 +60,8 @@ var schema = &model.Schema{
 	},
 }
 
-func configure(name string, defaultValue model.Value, unit, description string) model.Setting {
-	return model.Setting{Name: name, Type: defaultValue.Type(), Unit: unit, Description: description, Default: defaultValue, Right: model.RightConfigure}
+func configure(name string, means model.Meaning, defaultValue model.Value, unit, description string) model.Setting {
+	return model.Setting{Name: name, Means: means, Type: defaultValue.Type(), Unit: unit, Description: description, Default: defaultValue, Right: model.RightConfigure}
 }
 
 // The values of the setting family.

@@ -34,10 +34,11 @@ var duration = []model.Field{{Name: "for", Type: model.TypeDuration, Description
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "Simulated equipment with plausible values, for demos and for trying out alerts.",
+	Traits:      model.Traits{Tenants: model.Allowed},
 	Form:        form,
 	Settings: []model.Setting{
-		{Name: "type", Type: model.TypeString, Default: model.String("pump"), Right: model.RightConfigure, Description: "Type of equipment: pump, meter, chiller or door."},
-		{Name: "seed", Type: model.TypeInt64, Default: model.Int64(1), Right: model.RightConfigure, Description: "Devices with different seeds move differently."},
+		{Name: "type", Means: model.Plain, Type: model.TypeString, Default: model.String("pump"), Right: model.RightConfigure, Description: "Type of equipment: pump, meter, chiller or door."},
+		{Name: "seed", Means: model.Plain, Type: model.TypeInt64, Default: model.Int64(1), Right: model.RightConfigure, Description: "Devices with different seeds move differently."},
 	},
 	Functions: []model.Function{
 		functionFault:      {Name: "fault", Right: model.RightOperate, Idempotent: true, Parameters: duration, Description: "Makes the equipment run outside its normal range."},

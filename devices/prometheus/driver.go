@@ -43,11 +43,6 @@ func (Driver) Kind() string { return Kind }
 // Schema declares what all such devices have.
 func (Driver) Schema() *model.Schema { return schema }
 
-// SecretsGoBy names the settings that decide who receives the credentials.
-func (Driver) SecretsGoBy() []string {
-	return []string{"url", "ca", "server_name", devices.SettingInsecureSkipVerify, devices.SettingLegacyTLS}
-}
-
 // The driver's variables.
 const (
 	variableSeries = iota
@@ -60,33 +55,34 @@ const (
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A Prometheus scrape target.",
+	Traits:      model.Traits{Tenants: model.Allowed, Testable: true},
 	Form:        form,
 	Settings: slices.Concat([]model.Setting{
-		{Name: "url", Type: model.TypeString, Right: model.RightConfigure, Description: "URL of the metrics, like http://host:9100/metrics."},
-		{Name: "profile", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+		{Name: "url", Means: model.DirectsSecrets, Type: model.TypeString, Right: model.RightConfigure, Description: "URL of the metrics, like http://host:9100/metrics."},
+		{Name: "profile", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "Device profile, which maps metrics to points. Without one, each series becomes a context."},
-		{Name: "metrics", Type: model.TypeString, Default: model.String("*"), Right: model.RightConfigure,
+		{Name: "metrics", Means: model.Plain, Type: model.TypeString, Default: model.String("*"), Right: model.RightConfigure,
 			Description: "Without a profile: comma-separated names of the metrics to show. * matches any text, and a leading ! excludes a name."},
-		{Name: "max_series", Type: model.TypeInt64, Default: model.Int64(MaxSeries), Right: model.RightConfigure,
+		{Name: "max_series", Means: model.Plain, Type: model.TypeInt64, Default: model.Int64(MaxSeries), Right: model.RightConfigure,
 			Description: "Without a profile: maximum number of series, 1 to 20000. At 20000, those beyond 2000 are added only while the node has memory for them."},
 		{Name: "token", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "Bearer token, if the target requires one."},
-		{Name: "user", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: "User name for basic authentication."},
+		{Name: "user", Means: model.Connects, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: "User name for basic authentication."},
 		{Name: "password", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "Password for basic authentication."},
-		{Name: "ca", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+		{Name: "ca", Means: model.DirectsSecrets, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "Trusted CA certificates for the server, as PEM text. Empty uses the system's CAs."},
-		{Name: "server_name", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+		{Name: "server_name", Means: model.DirectsSecrets, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "Server name to verify in the certificate, if it differs from the host in url."},
-		{Name: "honor_timestamps", Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
+		{Name: "honor_timestamps", Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
 			Description: "Whether a sample's own timestamp is its source time; false uses the time of the scrape, for targets with a wrong clock."},
-		{Name: "job", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: "The label job of its series. Empty uses the device's name."},
-		{Name: "instance", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: "The label instance of its series. Empty uses the host and port of url."},
-		{Name: "labels", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+		{Name: "job", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: "The label job of its series. Empty uses the device's name."},
+		{Name: "instance", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: "The label instance of its series. Empty uses the host and port of url."},
+		{Name: "labels", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "More labels for its series: name=value pairs, separated by commas or line breaks, or a JSON object."},
-		{Name: "honor_labels", Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
+		{Name: "honor_labels", Means: model.Plain, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
 			Description: "Whether a series' own label wins over job, instance and labels, as a Pushgateway needs. Otherwise it gets the prefix exported_."},
-		{Name: "keep_series", Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
+		{Name: "keep_series", Means: model.Plain, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
 			Description: "With a profile: whether each series also becomes a context, so that PromQL has it. metrics and max_series then apply."},
-		{Name: "metric_relabel_configs", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+		{Name: "metric_relabel_configs", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "Rules that drop, rename or relabel series before metrics and max_series apply: a YAML or JSON list, as in prometheus.yml."},
 	}, devices.ClientTLSSettings()),
 	Variables: []model.Variable{

@@ -34,20 +34,21 @@ const (
 
 var schema = &model.Schema{
 	Kind: Kind, Description: "A device or program that sends its values to /v1/push, by HTTP or WebSocket.",
-	Form: form,
+	Traits: model.Traits{Tenants: model.Refused, Summaries: []string{"last_refused_message"}, OptionalParts: true, Pushed: true},
+	Form:   form,
 	Settings: []model.Setting{
-		{Name: devices.SettingProfile, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+		{Name: devices.SettingProfile, Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "The device profile. Without one, each field of a message becomes a variable of the child context values."},
-		{Name: "stale_after", Type: model.TypeDuration, Default: model.Duration(5 * time.Minute), Right: model.RightConfigure,
+		{Name: "stale_after", Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(5 * time.Minute), Right: model.RightConfigure,
 			Description: "How long a value stays good without being sent again; at least 1s."},
-		{Name: "offline_after", Type: model.TypeDuration, Default: model.Duration(time.Hour), Right: model.RightConfigure,
+		{Name: "offline_after", Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(time.Hour), Right: model.RightConfigure,
 			Description: "After this time without a message the state is no-response; 0s for never."},
 		mapping.FormatSetting,
-		{Name: SettingKeyHash, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+		{Name: SettingKeyHash, Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "SHA-256 of the key in the URL at which a cron job reports, in hexadecimal. Empty for no such URL."},
-		{Name: SettingHours, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+		{Name: SettingHours, Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "When it is expected to report, like mon-fri 08:00-18:00. Only these hours count towards stale_after and offline_after. Empty is always."},
-		{Name: SettingTimezone, Type: model.TypeString, Right: model.RightConfigure,
+		{Name: SettingTimezone, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure,
 			Description: "The time zone of hours, like Europe/Berlin. Without it, the node's is stored."},
 	},
 	Variables: []model.Variable{

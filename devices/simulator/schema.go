@@ -32,17 +32,18 @@ const (
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A device that exists in memory only, for tests, demonstrations and benchmarks.",
+	Traits:      model.Traits{Tenants: model.Allowed},
 	Form:        form,
 	Settings: []model.Setting{
-		configure("points", model.Int64(0), "", "Number of simulated points, 0 to 1000000. They are variables of child contexts."),
-		configure("group_size", model.Int64(maxGroup), "", "Number of points per child context, 1 to 1000."),
-		configure("mode", model.String(modeCounter), "", "How points change: counter adds step at each update; sine and random stay within step."),
-		configure("step", model.Float64(1), "", "Increment of a counter, amplitude of a sine, or upper bound of a random value."),
-		configure("period", model.Duration(time.Minute), "", "Period of the sine, at least 1ms."),
-		configure("seed", model.Int64(1), "", "The same seed makes the same random values and failures."),
-		configure("rate", model.Int64(0), "1/s", "Updates per second over all points. With 0, points change at each poll; -1 is as fast as possible."),
-		configure("hang", model.Bool(false), "", "Make polls, calls and writes block until they are cancelled."),
-		configure("fail_ratio", model.Float64(0), "", "The share of polls that fail, 0 to 1."),
+		configure("points", model.Plain, model.Int64(0), "", "Number of simulated points, 0 to 1000000. They are variables of child contexts."),
+		configure("group_size", model.Plain, model.Int64(maxGroup), "", "Number of points per child context, 1 to 1000."),
+		configure("mode", model.Plain, model.String(modeCounter), "", "How points change: counter adds step at each update; sine and random stay within step."),
+		configure("step", model.Plain, model.Float64(1), "", "Increment of a counter, amplitude of a sine, or upper bound of a random value."),
+		configure("period", model.Plain, model.Duration(time.Minute), "", "Period of the sine, at least 1ms."),
+		configure("seed", model.Plain, model.Int64(1), "", "The same seed makes the same random values and failures."),
+		configure("rate", model.Plain, model.Int64(0), "1/s", "Updates per second over all points. With 0, points change at each poll; -1 is as fast as possible."),
+		configure("hang", model.Plain, model.Bool(false), "", "Make polls, calls and writes block until they are cancelled."),
+		configure("fail_ratio", model.Plain, model.Float64(0), "", "The share of polls that fail, 0 to 1."),
 	},
 	Variables: []model.Variable{
 		variableBool:     {Name: "all_bool", Type: model.TypeBool, Description: "True."},
@@ -66,8 +67,8 @@ var schema = &model.Schema{
 	},
 }
 
-func configure(name string, defaultValue model.Value, unit, description string) model.Setting {
-	return model.Setting{Name: name, Type: defaultValue.Type(), Unit: unit, Description: description, Default: defaultValue, Right: model.RightConfigure}
+func configure(name string, means model.Meaning, defaultValue model.Value, unit, description string) model.Setting {
+	return model.Setting{Name: name, Means: means, Type: defaultValue.Type(), Unit: unit, Description: description, Default: defaultValue, Right: model.RightConfigure}
 }
 
 // everyType is an optional field of each type, called as the type is.

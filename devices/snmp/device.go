@@ -40,11 +40,6 @@ func (Driver) Kind() string { return Kind }
 // Schema declares what every SNMP device has. Profiles add variables to it, and tables as children.
 func (Driver) Schema() *model.Schema { return driverSchema() }
 
-// SecretsGoBy names the settings that determine where and how credentials are sent.
-func (Driver) SecretsGoBy() []string {
-	return []string{"address", "version", "auth_protocol", "priv_protocol"}
-}
-
 // Open makes the device. Nothing is sent before the first poll.
 func (dr Driver) Open(settings devices.Settings) (devices.Device, error) {
 	to, err := targetOf(settings)

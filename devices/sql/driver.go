@@ -53,32 +53,29 @@ var (
 	engines  = map[string]*engine{"postgres": postgres, "postgresql": postgres, "mysql": mySQL, "mariadb": mySQL}
 )
 
-func configure(name string, defaultValue model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: defaultValue.Type(), Default: defaultValue, Right: model.RightConfigure, Description: description}
-}
-
 // local declares a setting that only an administrator at the site can change.
-func local(name, description string) model.Setting {
-	return model.Setting{Name: name, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister, Local: true, Description: description}
+func local(name string, means model.Meaning, description string) model.Setting {
+	return model.Setting{Name: name, Means: means, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister, Local: true, Description: description}
 }
 
 var schema = &model.Schema{
 	Kind: Kind, Description: "A PostgreSQL, MySQL or MariaDB server.",
-	Form: form,
+	Traits: model.Traits{Tenants: model.Allowed, Summaries: []string{"unreadable"}, OptionalParts: true, Testable: true},
+	Form:   form,
 	Settings: slices.Concat([]model.Setting{
-		{Name: "url", Type: model.TypeString, Right: model.RightConfigure,
+		{Name: "url", Means: model.DirectsSecrets, Type: model.TypeString, Right: model.RightConfigure,
 			Description: "The server and database: postgres://HOST:PORT/DATABASE, or mysql://HOST:PORT/DATABASE for MySQL and MariaDB."},
-		configure("user", model.String(""), "Database user. Give it no more privileges than the queries need."),
+		model.Option("user", model.Connects, model.String(""), "Database user. Give it no more privileges than the queries need."),
 		{Name: "password", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "Password of the database user."},
-		configure(devices.SettingProfile, model.String(""), "Device profile with the queries. Empty uses the built-in one for the server's health."),
-		local("queries", "YAML text of a profile for this device alone, instead of profile."),
-		configure("query_timeout", model.Duration(3*time.Second), "Time after which the server cancels a query. At most three quarters of timeout are used."),
-		configure("max_rows", model.Int64(1000), "Maximum number of rows of one query, 1 to 10000. A query with more fails."),
-		local("socket", "Path of a Unix socket to connect to, without TLS, instead of the host in url."),
-		configure("tls", model.Bool(true), "Whether the connection must be encrypted. If false, it is not."),
-		configure(devices.SettingCA, model.String(""), "Trusted CA certificates for the server, as PEM text. Empty uses the system's CAs."),
-		configure(devices.SettingServerName, model.String(""), "Server name to verify in the certificate, if it differs from the host in url."),
-		configure(devices.SettingServerSubject, model.String(""), "Subject to verify in the certificate instead of a name, such as CN=db1. It needs ca."),
+		model.Option(devices.SettingProfile, model.Plain, model.String(""), "Device profile with the queries. Empty uses the built-in one for the server's health."),
+		local("queries", model.Plain, "YAML text of a profile for this device alone, instead of profile."),
+		model.Option("query_timeout", model.Plain, model.Duration(3*time.Second), "Time after which the server cancels a query. At most three quarters of timeout are used."),
+		model.Option("max_rows", model.Plain, model.Int64(1000), "Maximum number of rows of one query, 1 to 10000. A query with more fails."),
+		local("socket", model.DirectsSecrets, "Path of a Unix socket to connect to, without TLS, instead of the host in url."),
+		model.Option("tls", model.DirectsSecrets|model.Safeguard, model.Bool(true), "Whether the connection must be encrypted. If false, it is not."),
+		model.Option(devices.SettingCA, model.DirectsSecrets, model.String(""), "Trusted CA certificates for the server, as PEM text. Empty uses the system's CAs."),
+		model.Option(devices.SettingServerName, model.DirectsSecrets, model.String(""), "Server name to verify in the certificate, if it differs from the host in url."),
+		model.Option(devices.SettingServerSubject, model.DirectsSecrets, model.String(""), "Subject to verify in the certificate instead of a name, such as CN=db1. It needs ca."),
 	}, devices.ClientTLSSettings()),
 	Variables: []model.Variable{
 		variableConnectTime:   {Name: "connect_time", Type: model.TypeDuration, Description: "Time for connecting and signing in."},
@@ -91,8 +88,7 @@ var schema = &model.Schema{
 type Driver struct{ Profiles mapping.Profiles }
 
 var (
-	_ devices.Confidant = Driver{}
-	_ devices.Reserver  = Driver{}
+	_ devices.Reserver = Driver{}
 )
 
 // Kind is "sql".
@@ -103,13 +99,6 @@ func (Driver) Schema() *model.Schema { return schema }
 
 // Checks lists the check that every device has besides those of its profile.
 func (Driver) Checks() []profiles.DeviceCheck { return mapping.UnreadableChecks }
-
-// SecretsGoBy names the settings that decide who receives the credentials.
-func (Driver) SecretsGoBy() []string {
-	return []string{
-		"url", "socket", "tls", devices.SettingCA, devices.SettingServerName, devices.SettingServerSubject, devices.SettingInsecureSkipVerify, devices.SettingLegacyTLS,
-	}
-}
 
 var reserved = []string{
 	"url", "user", "password", "profile", "queries", "query_timeout", "max_rows", "socket", "tls", "ca", "server_name",

@@ -54,17 +54,18 @@ const (
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A syslog server. Each message becomes an event.",
+	Traits:      model.Traits{Tenants: model.Refused, Lossy: true},
 	Form:        form,
 	Settings: []model.Setting{
-		configure("udp", model.String(""), "Address and port for messages over UDP, like 0.0.0.0:514, or [::]:514 for IPv6 as well; empty for none."),
-		configure("tcp", model.String(""), "Address and port for messages over TCP, like 0.0.0.0:514; empty for none."),
-		configure("tls", model.String(""), "Address and port for messages over TLS, like 0.0.0.0:6514; empty for none."),
-		configure("certificate", model.String(""), "TLS certificate and its intermediate certificates, as PEM text. Empty uses the node's certificate."),
+		model.Option("udp", model.Plain, model.String(""), "Address and port for messages over UDP, like 0.0.0.0:514, or [::]:514 for IPv6 as well; empty for none."),
+		model.Option("tcp", model.Plain, model.String(""), "Address and port for messages over TCP, like 0.0.0.0:514; empty for none."),
+		model.Option("tls", model.Connects, model.String(""), "Address and port for messages over TLS, like 0.0.0.0:6514; empty for none."),
+		model.Option("certificate", model.Connects, model.String(""), "TLS certificate and its intermediate certificates, as PEM text. Empty uses the node's certificate."),
 		{Name: "key", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "Private key of the TLS certificate, as PEM text."},
-		configure("client_ca", model.String(""), "CA certificates, as PEM text. If set, TLS senders must present a certificate signed by one of them."),
-		configure("max_message", model.Int64(8192), "Maximum message size per event, 480 to 65536 bytes. Longer messages are split into several events."),
-		configure("timezone", model.String(""), "Time zone for timestamps that have none, like Europe/Berlin or UTC. Empty uses the machine's."),
-		configure("encoding", model.String("auto"), "Character encoding of messages that are not UTF-8, like windows-1251, shift_jis or gbk. auto detects Windows-1252."),
+		model.Option("client_ca", model.Safeguard, model.String(""), "CA certificates, as PEM text. If set, TLS senders must present a certificate signed by one of them."),
+		model.Option("max_message", model.Plain, model.Int64(8192), "Maximum message size per event, 480 to 65536 bytes. Longer messages are split into several events."),
+		model.Option("timezone", model.Plain, model.String(""), "Time zone for timestamps that have none, like Europe/Berlin or UTC. Empty uses the machine's."),
+		model.Option("encoding", model.Plain, model.String("auto"), "Character encoding of messages that are not UTF-8, like windows-1251, shift_jis or gbk. auto detects Windows-1252."),
 		shipper.Setting("Whether the line breaks and tabs that rsyslog forwards as #012 and #011 are restored."),
 	},
 	Variables: []model.Variable{
@@ -81,10 +82,6 @@ var schema = &model.Schema{
 		variableUnknownEncoding: counter("unknown_encoding", "Messages that are not valid in the expected encoding; their raw bytes are stored as well."),
 		variableExpired:         counter("expired_certificates", "Connections refused because a client certificate from the trusted CA has expired."),
 	},
-}
-
-func configure(name string, defaultValue model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: defaultValue.Type(), Description: description, Default: defaultValue, Right: model.RightConfigure}
 }
 
 func counter(name, description string) model.Variable {

@@ -37,17 +37,18 @@ const maxBanner = 1024
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A TCP port to monitor.",
+	Traits:      model.Traits{Tenants: model.Allowed, Testable: true},
 	Form:        form,
 	Settings: slices.Concat([]model.Setting{
-		configure("address", model.String(""), "Host and port to connect to, like 192.0.2.1:25 or mail.example.org:25."),
-		configure("wanted", model.String(wantedOpen), "Expected state of the port: open, or closed (connections are refused). Any other result is a failure."),
-		configure("tls", model.Bool(false), "Start TLS immediately after connecting."),
-		configure("send", model.String(""), "Text to send once connected, 64 KiB at most."),
-		configure("expect", model.String(""), "Text that the first 64 KiB of the response must contain."),
-		configure("expect_pattern", model.String(""), "RE2 regular expression that the response must match."),
-		configure("read_banner", model.Bool(false), "Require the server to send something, even if expect and expect_pattern are empty."),
+		model.Option("address", model.Connects, model.String(""), "Host and port to connect to, like 192.0.2.1:25 or mail.example.org:25."),
+		model.Option("wanted", model.Plain, model.String(wantedOpen), "Expected state of the port: open, or closed (connections are refused). Any other result is a failure."),
+		model.Option("tls", model.Connects|model.Safeguard, model.Bool(false), "Start TLS immediately after connecting."),
+		model.Option("send", model.Plain, model.String(""), "Text to send once connected, 64 KiB at most."),
+		model.Option("expect", model.Plain, model.String(""), "Text that the first 64 KiB of the response must contain."),
+		model.Option("expect_pattern", model.Plain, model.String(""), "RE2 regular expression that the response must match."),
+		model.Option("read_banner", model.Plain, model.Bool(false), "Require the server to send something, even if expect and expect_pattern are empty."),
 	}, devices.CertificateSettings(), []model.Setting{
-		configure("starttls", model.String(""), "Protocol in which to ask for TLS after connecting: "+startTLSProtocols+". Empty for none."),
+		model.Option("starttls", model.Connects|model.Safeguard, model.String(""), "Protocol in which to ask for TLS after connecting: "+startTLSProtocols+". Empty for none."),
 	}),
 	Variables: slices.Concat([]model.Variable{
 		variableOpen: {Name: "open", Type: model.TypeBool,
@@ -60,10 +61,6 @@ var schema = &model.Schema{
 		variableBanner:  {Name: "banner", Type: model.TypeString, Description: "Start of the response, at most 1024 bytes."},
 		variableMatches: {Name: "matches", Type: model.TypeBool, Description: "Whether the response is as expected."},
 	}, devices.CertificateVariables(), devices.FirstExpiryVariables()),
-}
-
-func configure(name string, defaultValue model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: defaultValue.Type(), Description: description, Default: defaultValue, Right: model.RightConfigure}
 }
 
 // options are the settings in Go's types.

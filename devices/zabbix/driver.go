@@ -36,8 +36,7 @@ type Driver struct {
 }
 
 var (
-	_ devices.Confidant = Driver{}
-	_ devices.Reserver  = Driver{}
+	_ devices.Reserver = Driver{}
 )
 
 // Kind is "zabbix".
@@ -45,11 +44,6 @@ func (Driver) Kind() string { return Kind }
 
 // Schema declares what all such devices have.
 func (Driver) Schema() *model.Schema { return schema }
-
-// SecretsGoBy names the settings that decide to whom the node authenticates itself and sends macros.
-func (Driver) SecretsGoBy() []string {
-	return []string{"address", "tls", devices.SettingCA, devices.SettingServerName, devices.SettingServerSubject, devices.SettingInsecureSkipVerify, devices.SettingLegacyTLS}
-}
 
 // Reserved lists the names that no point of a profile can have.
 func (Driver) Reserved() []string { return []string{"address", "profile", settingCommands, "problems"} }
@@ -65,25 +59,26 @@ const (
 	firstPoint
 )
 
-func textSetting(name, description string) model.Setting {
-	return model.Setting{Name: name, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: description}
+func textSetting(name string, means model.Meaning, description string) model.Setting {
+	return model.Setting{Name: name, Means: means, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: description}
 }
 
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A host with a Zabbix agent.",
+	Traits:      model.Traits{Tenants: model.Allowed, Summaries: []string{"problems"}},
 	Form:        form,
 	Settings: slices.Concat([]model.Setting{
-		{Name: "address", Type: model.TypeString, Right: model.RightConfigure, Description: "Host of the agent, with its port if that is not 10050."},
-		textSetting(devices.SettingProfile, "Device profiles, separated by commas, which map item keys to points. Empty, or @system in the list, reads the health of a Linux or Windows host."),
+		{Name: "address", Means: model.DirectsSecrets, Type: model.TypeString, Right: model.RightConfigure, Description: "Host of the agent, with its port if that is not 10050."},
+		textSetting(devices.SettingProfile, model.Plain, "Device profiles, separated by commas, which map item keys to points. Empty, or @system in the list, reads the health of a Linux or Windows host."),
 		devices.WatchProcessesSetting,
-		{Name: "max_rows", Type: model.TypeInt64, Default: model.Int64(1000), Right: model.RightConfigure, Description: "Maximum number of rows per table, 1 to 10000."},
-		{Name: settingCommands, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister, Local: true,
+		{Name: "max_rows", Means: model.Plain, Type: model.TypeInt64, Default: model.Int64(1000), Right: model.RightConfigure, Description: "Maximum number of rows per table, 1 to 10000."},
+		{Name: settingCommands, Means: model.Risk, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister, Local: true,
 			Description: "The system.run keys that may be sent, one per line, each after the agent's address and a space."},
-		{Name: "tls", Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure, Description: "Use TLS with certificates."},
-		textSetting(devices.SettingCA, "Trusted CA certificates for the agent, as PEM text. Empty uses the system's CAs."),
-		textSetting(devices.SettingServerName, "Name to verify in the agent's certificate, if it differs from the host in address."),
-		textSetting(devices.SettingServerSubject, "Subject to verify in the agent's certificate instead of a name, such as CN=web1,O=Example."),
+		{Name: "tls", Means: model.DirectsSecrets | model.Safeguard, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure, Description: "Use TLS with certificates."},
+		textSetting(devices.SettingCA, model.DirectsSecrets, "Trusted CA certificates for the agent, as PEM text. Empty uses the system's CAs."),
+		textSetting(devices.SettingServerName, model.DirectsSecrets, "Name to verify in the agent's certificate, if it differs from the host in address."),
+		textSetting(devices.SettingServerSubject, model.DirectsSecrets, "Subject to verify in the agent's certificate instead of a name, such as CN=web1,O=Example."),
 	}, devices.ClientTLSSettings(), []model.Setting{
 		{Name: settingSecrets, Type: model.TypeString, Secret: true, Right: model.RightConfigure,
 			Description: "Values for the profile's secret macros, one {$NAME}=VALUE per line."},

@@ -8,7 +8,7 @@ const SettingName = "shipper_formats"
 // Setting declares the setting.
 func Setting(description string) model.Setting {
 	return model.Setting{
-		Name: SettingName, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
+		Name: SettingName, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
 		Description: description,
 	}
 }

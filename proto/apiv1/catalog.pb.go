@@ -310,6 +310,7 @@ type KindInfo struct {
 	Settings      []*ExportSetting       `protobuf:"bytes,6,rep,name=settings,proto3" json:"settings,omitempty"`
 	Movable       bool                   `protobuf:"varint,7,opt,name=movable,proto3" json:"movable,omitempty"`
 	Form          []*SettingControl      `protobuf:"bytes,8,rep,name=form,proto3" json:"form,omitempty"` // a setting without one is advanced
+	Traits        *KindTraits            `protobuf:"bytes,9,opt,name=traits,proto3" json:"traits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -400,6 +401,123 @@ func (x *KindInfo) GetForm() []*SettingControl {
 	return nil
 }
 
+func (x *KindInfo) GetTraits() *KindTraits {
+	if x != nil {
+		return x.Traits
+	}
+	return nil
+}
+
+// What a kind means to the features that cut across kinds. One that this node does not know gets the
+// answers that are safe.
+type KindTraits struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Status        string                 `protobuf:"bytes,1,opt,name=status,proto3" json:"status,omitempty"`                           // what its status follows: quality, or the state of a device, link or service
+	Sends         string                 `protobuf:"bytes,2,opt,name=sends,proto3" json:"sends,omitempty"`                             // nothing, notifications, reports or data
+	Stops         string                 `protobuf:"bytes,3,opt,name=stops,proto3" json:"stops,omitempty"`                             // what stops when it is removed or disabled; empty for nothing
+	Tenants       bool                   `protobuf:"varint,4,opt,name=tenants,proto3" json:"tenants,omitempty"`                        // a tenant may create it
+	Displays      string                 `protobuf:"bytes,5,opt,name=displays,proto3" json:"displays,omitempty"`                       // how much a wall display sees of it: all or state
+	CannotUndo    string                 `protobuf:"bytes,6,opt,name=cannot_undo,json=cannotUndo,proto3" json:"cannot_undo,omitempty"` // why changes to it are not undone; empty if they can be
+	Fixed         bool                   `protobuf:"varint,7,opt,name=fixed,proto3" json:"fixed,omitempty"`                            // users cannot remove it
+	Testable      bool                   `protobuf:"varint,8,opt,name=testable,proto3" json:"testable,omitempty"`                      // the function test of /devices tries its settings
+	OverLinks     bool                   `protobuf:"varint,9,opt,name=over_links,json=overLinks,proto3" json:"over_links,omitempty"`   // it is a channel that the node above may create
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KindTraits) Reset() {
+	*x = KindTraits{}
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KindTraits) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KindTraits) ProtoMessage() {}
+
+func (x *KindTraits) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KindTraits.ProtoReflect.Descriptor instead.
+func (*KindTraits) Descriptor() ([]byte, []int) {
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *KindTraits) GetStatus() string {
+	if x != nil {
+		return x.Status
+	}
+	return ""
+}
+
+func (x *KindTraits) GetSends() string {
+	if x != nil {
+		return x.Sends
+	}
+	return ""
+}
+
+func (x *KindTraits) GetStops() string {
+	if x != nil {
+		return x.Stops
+	}
+	return ""
+}
+
+func (x *KindTraits) GetTenants() bool {
+	if x != nil {
+		return x.Tenants
+	}
+	return false
+}
+
+func (x *KindTraits) GetDisplays() string {
+	if x != nil {
+		return x.Displays
+	}
+	return ""
+}
+
+func (x *KindTraits) GetCannotUndo() string {
+	if x != nil {
+		return x.CannotUndo
+	}
+	return ""
+}
+
+func (x *KindTraits) GetFixed() bool {
+	if x != nil {
+		return x.Fixed
+	}
+	return false
+}
+
+func (x *KindTraits) GetTestable() bool {
+	if x != nil {
+		return x.Testable
+	}
+	return false
+}
+
+func (x *KindTraits) GetOverLinks() bool {
+	if x != nil {
+		return x.OverLinks
+	}
+	return false
+}
+
 // How users enter one setting.
 type SettingControl struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -422,7 +540,7 @@ type SettingControl struct {
 
 func (x *SettingControl) Reset() {
 	*x = SettingControl{}
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[5]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -434,7 +552,7 @@ func (x *SettingControl) String() string {
 func (*SettingControl) ProtoMessage() {}
 
 func (x *SettingControl) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[5]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -447,7 +565,7 @@ func (x *SettingControl) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettingControl.ProtoReflect.Descriptor instead.
 func (*SettingControl) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{5}
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SettingControl) GetSetting() string {
@@ -555,7 +673,7 @@ type MoveRequest struct {
 
 func (x *MoveRequest) Reset() {
 	*x = MoveRequest{}
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[6]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -567,7 +685,7 @@ func (x *MoveRequest) String() string {
 func (*MoveRequest) ProtoMessage() {}
 
 func (x *MoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[6]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -580,7 +698,7 @@ func (x *MoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveRequest.ProtoReflect.Descriptor instead.
 func (*MoveRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{6}
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *MoveRequest) GetPath() string {
@@ -637,7 +755,7 @@ type MoveResponse struct {
 
 func (x *MoveResponse) Reset() {
 	*x = MoveResponse{}
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[7]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -649,7 +767,7 @@ func (x *MoveResponse) String() string {
 func (*MoveResponse) ProtoMessage() {}
 
 func (x *MoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[7]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -662,7 +780,7 @@ func (x *MoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveResponse.ProtoReflect.Descriptor instead.
 func (*MoveResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{7}
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *MoveResponse) GetRevision() string {
@@ -706,7 +824,7 @@ type PreviewMoveRequest struct {
 
 func (x *PreviewMoveRequest) Reset() {
 	*x = PreviewMoveRequest{}
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[8]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -718,7 +836,7 @@ func (x *PreviewMoveRequest) String() string {
 func (*PreviewMoveRequest) ProtoMessage() {}
 
 func (x *PreviewMoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[8]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -731,7 +849,7 @@ func (x *PreviewMoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewMoveRequest.ProtoReflect.Descriptor instead.
 func (*PreviewMoveRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{8}
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PreviewMoveRequest) GetPath() string {
@@ -779,7 +897,7 @@ type PreviewMoveResponse struct {
 
 func (x *PreviewMoveResponse) Reset() {
 	*x = PreviewMoveResponse{}
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[9]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -791,7 +909,7 @@ func (x *PreviewMoveResponse) String() string {
 func (*PreviewMoveResponse) ProtoMessage() {}
 
 func (x *PreviewMoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[9]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -804,7 +922,7 @@ func (x *PreviewMoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewMoveResponse.ProtoReflect.Descriptor instead.
 func (*PreviewMoveResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{9}
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PreviewMoveResponse) GetVia() []string {
@@ -837,7 +955,7 @@ type MoveReference struct {
 
 func (x *MoveReference) Reset() {
 	*x = MoveReference{}
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[10]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -849,7 +967,7 @@ func (x *MoveReference) String() string {
 func (*MoveReference) ProtoMessage() {}
 
 func (x *MoveReference) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[10]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -862,7 +980,7 @@ func (x *MoveReference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveReference.ProtoReflect.Descriptor instead.
 func (*MoveReference) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{10}
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *MoveReference) GetNode() string {
@@ -924,7 +1042,7 @@ type ReadSpreadsheetRequest struct {
 
 func (x *ReadSpreadsheetRequest) Reset() {
 	*x = ReadSpreadsheetRequest{}
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[11]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -936,7 +1054,7 @@ func (x *ReadSpreadsheetRequest) String() string {
 func (*ReadSpreadsheetRequest) ProtoMessage() {}
 
 func (x *ReadSpreadsheetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[11]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -949,7 +1067,7 @@ func (x *ReadSpreadsheetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadSpreadsheetRequest.ProtoReflect.Descriptor instead.
 func (*ReadSpreadsheetRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{11}
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ReadSpreadsheetRequest) GetName() string {
@@ -976,7 +1094,7 @@ type ReadSpreadsheetResponse struct {
 
 func (x *ReadSpreadsheetResponse) Reset() {
 	*x = ReadSpreadsheetResponse{}
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[12]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -988,7 +1106,7 @@ func (x *ReadSpreadsheetResponse) String() string {
 func (*ReadSpreadsheetResponse) ProtoMessage() {}
 
 func (x *ReadSpreadsheetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[12]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1001,7 +1119,7 @@ func (x *ReadSpreadsheetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadSpreadsheetResponse.ProtoReflect.Descriptor instead.
 func (*ReadSpreadsheetResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{12}
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ReadSpreadsheetResponse) GetColumns() []string {
@@ -1028,7 +1146,7 @@ type SpreadsheetRow struct {
 
 func (x *SpreadsheetRow) Reset() {
 	*x = SpreadsheetRow{}
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[13]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1040,7 +1158,7 @@ func (x *SpreadsheetRow) String() string {
 func (*SpreadsheetRow) ProtoMessage() {}
 
 func (x *SpreadsheetRow) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[13]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1053,7 +1171,7 @@ func (x *SpreadsheetRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpreadsheetRow.ProtoReflect.Descriptor instead.
 func (*SpreadsheetRow) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{13}
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SpreadsheetRow) GetLine() int32 {
@@ -1080,7 +1198,7 @@ type ChangePasswordRequest struct {
 
 func (x *ChangePasswordRequest) Reset() {
 	*x = ChangePasswordRequest{}
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[14]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1092,7 +1210,7 @@ func (x *ChangePasswordRequest) String() string {
 func (*ChangePasswordRequest) ProtoMessage() {}
 
 func (x *ChangePasswordRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[14]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1105,7 +1223,7 @@ func (x *ChangePasswordRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePasswordRequest.ProtoReflect.Descriptor instead.
 func (*ChangePasswordRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{14}
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ChangePasswordRequest) GetCurrent() string {
@@ -1131,7 +1249,7 @@ type ChangePasswordResponse struct {
 
 func (x *ChangePasswordResponse) Reset() {
 	*x = ChangePasswordResponse{}
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[15]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1143,7 +1261,7 @@ func (x *ChangePasswordResponse) String() string {
 func (*ChangePasswordResponse) ProtoMessage() {}
 
 func (x *ChangePasswordResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_catalog_proto_msgTypes[15]
+	mi := &file_banyan_api_v1_catalog_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1156,7 +1274,7 @@ func (x *ChangePasswordResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePasswordResponse.ProtoReflect.Descriptor instead.
 func (*ChangePasswordResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{15}
+	return file_banyan_api_v1_catalog_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ChangePasswordResponse) GetEnded() int64 {
@@ -1193,7 +1311,7 @@ const file_banyan_api_v1_catalog_proto_rawDesc = "" +
 	"\fKindsRequest\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\">\n" +
 	"\rKindsResponse\x12-\n" +
-	"\x05kinds\x18\x01 \x03(\v2\x17.banyan.api.v1.KindInfoR\x05kinds\"\x95\x02\n" +
+	"\x05kinds\x18\x01 \x03(\v2\x17.banyan.api.v1.KindInfoR\x05kinds\"\xc8\x02\n" +
 	"\bKindInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12 \n" +
 	"\vdescription\x18\x02 \x01(\tR\vdescription\x12\x1c\n" +
@@ -1202,7 +1320,21 @@ const file_banyan_api_v1_catalog_proto_rawDesc = "" +
 	"\x06folder\x18\x05 \x01(\tR\x06folder\x128\n" +
 	"\bsettings\x18\x06 \x03(\v2\x1c.banyan.api.v1.ExportSettingR\bsettings\x12\x18\n" +
 	"\amovable\x18\a \x01(\bR\amovable\x121\n" +
-	"\x04form\x18\b \x03(\v2\x1d.banyan.api.v1.SettingControlR\x04form\"\xb2\x02\n" +
+	"\x04form\x18\b \x03(\v2\x1d.banyan.api.v1.SettingControlR\x04form\x121\n" +
+	"\x06traits\x18\t \x01(\v2\x19.banyan.api.v1.KindTraitsR\x06traits\"\xf8\x01\n" +
+	"\n" +
+	"KindTraits\x12\x16\n" +
+	"\x06status\x18\x01 \x01(\tR\x06status\x12\x14\n" +
+	"\x05sends\x18\x02 \x01(\tR\x05sends\x12\x14\n" +
+	"\x05stops\x18\x03 \x01(\tR\x05stops\x12\x18\n" +
+	"\atenants\x18\x04 \x01(\bR\atenants\x12\x1a\n" +
+	"\bdisplays\x18\x05 \x01(\tR\bdisplays\x12\x1f\n" +
+	"\vcannot_undo\x18\x06 \x01(\tR\n" +
+	"cannotUndo\x12\x14\n" +
+	"\x05fixed\x18\a \x01(\bR\x05fixed\x12\x1a\n" +
+	"\btestable\x18\b \x01(\bR\btestable\x12\x1d\n" +
+	"\n" +
+	"over_links\x18\t \x01(\bR\toverLinks\"\xb2\x02\n" +
 	"\x0eSettingControl\x12\x18\n" +
 	"\asetting\x18\x01 \x01(\tR\asetting\x12\x14\n" +
 	"\x05basic\x18\x02 \x01(\bR\x05basic\x12\x12\n" +
@@ -1286,52 +1418,54 @@ func file_banyan_api_v1_catalog_proto_rawDescGZIP() []byte {
 	return file_banyan_api_v1_catalog_proto_rawDescData
 }
 
-var file_banyan_api_v1_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_banyan_api_v1_catalog_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_banyan_api_v1_catalog_proto_goTypes = []any{
 	(*FindRequest)(nil),             // 0: banyan.api.v1.FindRequest
 	(*FindResponse)(nil),            // 1: banyan.api.v1.FindResponse
 	(*KindsRequest)(nil),            // 2: banyan.api.v1.KindsRequest
 	(*KindsResponse)(nil),           // 3: banyan.api.v1.KindsResponse
 	(*KindInfo)(nil),                // 4: banyan.api.v1.KindInfo
-	(*SettingControl)(nil),          // 5: banyan.api.v1.SettingControl
-	(*MoveRequest)(nil),             // 6: banyan.api.v1.MoveRequest
-	(*MoveResponse)(nil),            // 7: banyan.api.v1.MoveResponse
-	(*PreviewMoveRequest)(nil),      // 8: banyan.api.v1.PreviewMoveRequest
-	(*PreviewMoveResponse)(nil),     // 9: banyan.api.v1.PreviewMoveResponse
-	(*MoveReference)(nil),           // 10: banyan.api.v1.MoveReference
-	(*ReadSpreadsheetRequest)(nil),  // 11: banyan.api.v1.ReadSpreadsheetRequest
-	(*ReadSpreadsheetResponse)(nil), // 12: banyan.api.v1.ReadSpreadsheetResponse
-	(*SpreadsheetRow)(nil),          // 13: banyan.api.v1.SpreadsheetRow
-	(*ChangePasswordRequest)(nil),   // 14: banyan.api.v1.ChangePasswordRequest
-	(*ChangePasswordResponse)(nil),  // 15: banyan.api.v1.ChangePasswordResponse
-	(*Entry)(nil),                   // 16: banyan.api.v1.Entry
-	(*ExportSetting)(nil),           // 17: banyan.api.v1.ExportSetting
+	(*KindTraits)(nil),              // 5: banyan.api.v1.KindTraits
+	(*SettingControl)(nil),          // 6: banyan.api.v1.SettingControl
+	(*MoveRequest)(nil),             // 7: banyan.api.v1.MoveRequest
+	(*MoveResponse)(nil),            // 8: banyan.api.v1.MoveResponse
+	(*PreviewMoveRequest)(nil),      // 9: banyan.api.v1.PreviewMoveRequest
+	(*PreviewMoveResponse)(nil),     // 10: banyan.api.v1.PreviewMoveResponse
+	(*MoveReference)(nil),           // 11: banyan.api.v1.MoveReference
+	(*ReadSpreadsheetRequest)(nil),  // 12: banyan.api.v1.ReadSpreadsheetRequest
+	(*ReadSpreadsheetResponse)(nil), // 13: banyan.api.v1.ReadSpreadsheetResponse
+	(*SpreadsheetRow)(nil),          // 14: banyan.api.v1.SpreadsheetRow
+	(*ChangePasswordRequest)(nil),   // 15: banyan.api.v1.ChangePasswordRequest
+	(*ChangePasswordResponse)(nil),  // 16: banyan.api.v1.ChangePasswordResponse
+	(*Entry)(nil),                   // 17: banyan.api.v1.Entry
+	(*ExportSetting)(nil),           // 18: banyan.api.v1.ExportSetting
 }
 var file_banyan_api_v1_catalog_proto_depIdxs = []int32{
-	16, // 0: banyan.api.v1.FindResponse.entries:type_name -> banyan.api.v1.Entry
+	17, // 0: banyan.api.v1.FindResponse.entries:type_name -> banyan.api.v1.Entry
 	4,  // 1: banyan.api.v1.KindsResponse.kinds:type_name -> banyan.api.v1.KindInfo
-	17, // 2: banyan.api.v1.KindInfo.settings:type_name -> banyan.api.v1.ExportSetting
-	5,  // 3: banyan.api.v1.KindInfo.form:type_name -> banyan.api.v1.SettingControl
-	10, // 4: banyan.api.v1.MoveResponse.references:type_name -> banyan.api.v1.MoveReference
-	10, // 5: banyan.api.v1.PreviewMoveResponse.references:type_name -> banyan.api.v1.MoveReference
-	13, // 6: banyan.api.v1.ReadSpreadsheetResponse.rows:type_name -> banyan.api.v1.SpreadsheetRow
-	0,  // 7: banyan.api.v1.CatalogService.Find:input_type -> banyan.api.v1.FindRequest
-	2,  // 8: banyan.api.v1.CatalogService.Kinds:input_type -> banyan.api.v1.KindsRequest
-	6,  // 9: banyan.api.v1.CatalogService.Move:input_type -> banyan.api.v1.MoveRequest
-	8,  // 10: banyan.api.v1.CatalogService.PreviewMove:input_type -> banyan.api.v1.PreviewMoveRequest
-	11, // 11: banyan.api.v1.CatalogService.ReadSpreadsheet:input_type -> banyan.api.v1.ReadSpreadsheetRequest
-	14, // 12: banyan.api.v1.AccountService.ChangePassword:input_type -> banyan.api.v1.ChangePasswordRequest
-	1,  // 13: banyan.api.v1.CatalogService.Find:output_type -> banyan.api.v1.FindResponse
-	3,  // 14: banyan.api.v1.CatalogService.Kinds:output_type -> banyan.api.v1.KindsResponse
-	7,  // 15: banyan.api.v1.CatalogService.Move:output_type -> banyan.api.v1.MoveResponse
-	9,  // 16: banyan.api.v1.CatalogService.PreviewMove:output_type -> banyan.api.v1.PreviewMoveResponse
-	12, // 17: banyan.api.v1.CatalogService.ReadSpreadsheet:output_type -> banyan.api.v1.ReadSpreadsheetResponse
-	15, // 18: banyan.api.v1.AccountService.ChangePassword:output_type -> banyan.api.v1.ChangePasswordResponse
-	13, // [13:19] is the sub-list for method output_type
-	7,  // [7:13] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	18, // 2: banyan.api.v1.KindInfo.settings:type_name -> banyan.api.v1.ExportSetting
+	6,  // 3: banyan.api.v1.KindInfo.form:type_name -> banyan.api.v1.SettingControl
+	5,  // 4: banyan.api.v1.KindInfo.traits:type_name -> banyan.api.v1.KindTraits
+	11, // 5: banyan.api.v1.MoveResponse.references:type_name -> banyan.api.v1.MoveReference
+	11, // 6: banyan.api.v1.PreviewMoveResponse.references:type_name -> banyan.api.v1.MoveReference
+	14, // 7: banyan.api.v1.ReadSpreadsheetResponse.rows:type_name -> banyan.api.v1.SpreadsheetRow
+	0,  // 8: banyan.api.v1.CatalogService.Find:input_type -> banyan.api.v1.FindRequest
+	2,  // 9: banyan.api.v1.CatalogService.Kinds:input_type -> banyan.api.v1.KindsRequest
+	7,  // 10: banyan.api.v1.CatalogService.Move:input_type -> banyan.api.v1.MoveRequest
+	9,  // 11: banyan.api.v1.CatalogService.PreviewMove:input_type -> banyan.api.v1.PreviewMoveRequest
+	12, // 12: banyan.api.v1.CatalogService.ReadSpreadsheet:input_type -> banyan.api.v1.ReadSpreadsheetRequest
+	15, // 13: banyan.api.v1.AccountService.ChangePassword:input_type -> banyan.api.v1.ChangePasswordRequest
+	1,  // 14: banyan.api.v1.CatalogService.Find:output_type -> banyan.api.v1.FindResponse
+	3,  // 15: banyan.api.v1.CatalogService.Kinds:output_type -> banyan.api.v1.KindsResponse
+	8,  // 16: banyan.api.v1.CatalogService.Move:output_type -> banyan.api.v1.MoveResponse
+	10, // 17: banyan.api.v1.CatalogService.PreviewMove:output_type -> banyan.api.v1.PreviewMoveResponse
+	13, // 18: banyan.api.v1.CatalogService.ReadSpreadsheet:output_type -> banyan.api.v1.ReadSpreadsheetResponse
+	16, // 19: banyan.api.v1.AccountService.ChangePassword:output_type -> banyan.api.v1.ChangePasswordResponse
+	14, // [14:20] is the sub-list for method output_type
+	8,  // [8:14] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_banyan_api_v1_catalog_proto_init() }
@@ -1346,7 +1480,7 @@ func file_banyan_api_v1_catalog_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_banyan_api_v1_catalog_proto_rawDesc), len(file_banyan_api_v1_catalog_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   16,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

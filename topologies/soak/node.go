@@ -117,7 +117,7 @@ func (counter) Kind() string { return "counter" }
 func (counter) Schema() *model.Schema {
 	word := []model.Field{{Name: "word", Type: model.TypeString, Description: "What is written."}}
 	return &model.Schema{
-		Kind:      "counter",
+		Kind: "counter", Traits: model.Traits{Tenants: model.Refused},
 		Functions: []model.Function{{Name: "count", Right: model.RightOperate, Parameters: word, Description: "Writes a line."}},
 	}
 }

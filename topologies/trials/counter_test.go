@@ -22,8 +22,8 @@ func (counter) Kind() string { return "counter" }
 func (counter) Schema() *model.Schema {
 	word := []model.Field{{Name: "word", Type: model.TypeString, Description: "What is written."}}
 	return &model.Schema{
-		Kind:     "counter",
-		Settings: []model.Setting{{Name: "limit", Type: model.TypeInt64, Default: model.Int64(0), Right: model.RightConfigure}},
+		Kind: "counter", Traits: model.Traits{Tenants: model.Refused},
+		Settings: []model.Setting{{Name: "limit", Means: model.Plain, Type: model.TypeInt64, Default: model.Int64(0), Right: model.RightConfigure}},
 		Functions: []model.Function{
 			{Name: "count", Right: model.RightOperate, Parameters: word, Results: word},
 			{Name: "count_again", Right: model.RightOperate, Parameters: word, Idempotent: true},

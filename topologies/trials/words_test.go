@@ -44,10 +44,10 @@ func (d teller) Kind() string { return d.word + "_kind" }
 
 func (d teller) Schema() *model.Schema {
 	return &model.Schema{
-		Kind: d.Kind(), Description: "A " + d.word + " of a kind.",
+		Kind: d, Traits: model.Traits{Tenants: model.Refused}.Kind(), Description: "A " + d.word + " of a kind.",
 		Settings: []model.Setting{
-			{Name: d.word + "_setting", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: "Of " + d.word},
-			{Name: insides(d.inside)[0], Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: "Inside of " + d.inside},
+			{Name: d.word + "_setting", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: "Of " + d.word},
+			{Name: insides(d.inside)[0], Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: "Inside of " + d.inside},
 		},
 		Variables: []model.Variable{
 			{Name: d.word + "_text", Type: model.TypeString, Unit: d.word + "-unit"}, {Name: d.word + "_table", Type: model.TypeTable},

@@ -15,8 +15,9 @@ type Driver struct{}
 
 var schema = &model.Schema{
 	Kind: "countdown", Description: "Time left until a deadline.",
+	Traits: model.Traits{Tenants: model.Refused},
 	Settings: []model.Setting{
-		{Name: "until", Type: model.TypeTime, Right: model.RightConfigure, Description: "The deadline."},
+		{Name: "until", Means: model.Plain, Type: model.TypeTime, Right: model.RightConfigure, Description: "The deadline."},
 	},
 	Variables: []model.Variable{
 		variableLeft: {Name: "left", Type: model.TypeDuration, Description: "Time left; 0 after the deadline."},

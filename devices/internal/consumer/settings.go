@@ -12,16 +12,6 @@ import (
 	"banyan/model"
 )
 
-// Setting declares a setting with a default.
-func Setting(name string, defaultValue model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: defaultValue.Type(), Default: defaultValue, Right: model.RightConfigure, Description: description}
-}
-
-// Required declares a text setting without a default.
-func Required(name, description string) model.Setting {
-	return model.Setting{Name: name, Type: model.TypeString, Right: model.RightConfigure, Description: description}
-}
-
 // Secret declares a secret setting.
 func Secret(name, description string) model.Setting {
 	return model.Setting{Name: name, Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: description}
@@ -29,16 +19,16 @@ func Secret(name, description string) model.Setting {
 
 // Settings are those of both drivers. The connection's have the names that sinks use.
 var Settings = []model.Setting{
-	Required("address", "HOST:PORT, or several separated by commas."),
-	Setting("start", model.String("oldest"), "Where a new group starts: oldest or now."),
-	Setting("format", model.String(formatAuto), "How records are read: auto, json, syslog or text."),
-	Setting("timezone", model.String("UTC"), "Time zone for syslog timestamps that have none, like Europe/Berlin."),
-	Setting("metadata", model.Bool(false), "Whether each event gets fields with its record's position, and its key or subject."),
-	Setting("tls", model.Bool(true), "Whether the connection is encrypted and the server's certificate verified."),
-	Setting("username", model.String(""), "The user to sign in as."),
+	model.TextOption("address", model.DirectsSecrets, "HOST:PORT, or several separated by commas."),
+	model.Option("start", model.Plain, model.String("oldest"), "Where a new group starts: oldest or now."),
+	model.Option("format", model.Plain, model.String(formatAuto), "How records are read: auto, json, syslog or text."),
+	model.Option("timezone", model.Plain, model.String("UTC"), "Time zone for syslog timestamps that have none, like Europe/Berlin."),
+	model.Option("metadata", model.Plain, model.Bool(false), "Whether each event gets fields with its record's position, and its key or subject."),
+	model.Option("tls", model.DirectsSecrets|model.Safeguard, model.Bool(true), "Whether the connection is encrypted and the server's certificate verified."),
+	model.Option("username", model.Connects, model.String(""), "The user to sign in as."),
 	Secret("password", "The user's password."),
-	Setting("ca", model.String(""), "CA certificates in PEM to trust instead of the system's."),
-	Setting("certificate", model.String(""), "A client certificate in PEM."),
+	model.Option("ca", model.DirectsSecrets, model.String(""), "CA certificates in PEM to trust instead of the system's."),
+	model.Option("certificate", model.Connects, model.String(""), "A client certificate in PEM."),
 	Secret("key", "The client certificate's private key in PEM."),
 	shipper.Setting("Whether the JSON keys of journald, syslog-ng and other log shippers, and rsyslog's escapes such as #012, are interpreted."),
 }

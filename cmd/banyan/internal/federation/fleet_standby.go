@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"banyan/access"
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -47,8 +46,6 @@ The administrator of a site can obtain a secret that is sent there. Use an accou
 			switch {
 			case err != nil:
 				return cli.Usagef(cmd, "%v", err)
-			case !access.IsRemoteChannel(args[1]):
-				return cli.Usagef(cmd, "the kind must be email, webhook or alertmanager, not %.40q", args[1])
 			case len(f.sites) == 0:
 				return cli.Usagef(cmd, "give --sites, like '/sites/*'")
 			case f.after < 10*time.Second || f.after > 24*time.Hour:
@@ -67,7 +64,7 @@ The administrator of a site can obtain a secret that is sent there. Use an accou
 				return err
 			}
 			defer stop()
-			return f.assign(ctx, c, client, path, args[1], given)
+			return f.assign(ctx, cmd, c, client, path, args[1], given)
 		},
 	}
 	f.named.Register(cmd)
@@ -79,16 +76,24 @@ The administrator of a site can obtain a secret that is sent there. Use an accou
 	return cmd
 }
 
-func (f *standbyFlags) assign(ctx context.Context, c *cli.Invocation, client *cli.Client, path model.Path, kind string, given cli.Named) error {
+func (f *standbyFlags) assign(ctx context.Context, cmd *cobra.Command, c *cli.Invocation, client *cli.Client, path model.Path, kind string, given cli.Named) error {
 	kinds, err := cli.Ask(ctx, client, "list kinds", model.Address{}, client.Catalog.Kinds, &apiv1.KindsRequest{})
 	if err != nil {
 		return err
 	}
+	var allowed []string
 	var declared []*apiv1.ExportSetting
 	for _, k := range kinds.GetKinds() {
+		if k.GetTraits() != nil && !k.GetTraits().GetOverLinks() { // a node without traits leaves the refusal to its sites
+			continue
+		}
+		allowed = append(allowed, k.GetName())
 		if k.GetName() == kind {
 			declared = k.GetSettings()
 		}
+	}
+	if declared == nil {
+		return cli.Usagef(cmd, "the kind must be one of %s, not %.40q", strings.Join(allowed, ", "), kind)
 	}
 
 	file, secrets := f.files(path.Base(), kind, given, declared)

@@ -29,11 +29,11 @@ const (
 // SystemSettings are the settings that the module adds to /system. Its form has their ranges.
 var SystemSettings = []model.Setting{
 	{
-		Name: settingKeep, Type: model.TypeDuration, Right: model.RightAdminister, Local: true, Default: model.Duration(90 * 24 * time.Hour),
+		Name: settingKeep, Means: model.Retention, Type: model.TypeDuration, Right: model.RightAdminister, Local: true, Default: model.Duration(90 * 24 * time.Hour),
 		Description: "How long the node keeps what a change of settings has replaced.",
 	},
 	{
-		Name: settingKeepBytes, Type: model.TypeInt64, Right: model.RightAdminister, Local: true, Default: model.Int64(16 << 20),
+		Name: settingKeepBytes, Means: model.Retention, Type: model.TypeInt64, Right: model.RightAdminister, Local: true, Default: model.Int64(16 << 20),
 		Description: "How much the stored changes may take. Beyond it, the oldest are deleted. A change of one setting takes about 300 bytes.",
 	},
 }
@@ -43,8 +43,6 @@ type Devices interface {
 	IsDevice(kind string) bool
 	// Part reports whether a device has discovered a context.
 	Part(*tree.Context) (controller.Kind, bool)
-	// SecretsGoBy names the settings that decide where a device sends its secrets.
-	SecretsGoBy(kind string) []string
 }
 
 // Checks keeps what the checks have learned of a device's parts.

@@ -9,8 +9,6 @@ import (
 	"banyan/access"
 	"banyan/internal/batchid"
 	"banyan/model"
-	"banyan/server/internal/core/controller"
-	"banyan/server/internal/core/isolation"
 	"banyan/tree"
 )
 
@@ -23,18 +21,6 @@ const (
 	outcomeRefused   = "refused"   // nothing is undone
 )
 
-// neverUndone lists, by the reason to give, the kinds that control who has access or what leaves the
-// node. Reverting those must be a deliberate decision.
-var neverUndone = map[string][]string{
-	"changes to users, roles, tokens and sign-in are not undone": {
-		controller.KindUser, controller.KindRole, controller.KindForeign, controller.KindToken, "oidc", "ldap",
-	},
-	"changes to links, exports and mounts are not undone": {controller.KindLink, controller.KindLinks, controller.KindExport, controller.KindMount},
-	"changes to tenants are not undone":                   {isolation.Kind, isolation.KindUsers, "tenant-probe"},
-	"changes to /system are not undone":                   {controller.KindNode},
-	"an undo publishes nothing":                           {"display", isolation.KindStatusPage, isolation.KindStatusNotice},
-}
-
 // obstacleOf says why a change can never be undone, or returns "".
 func (s *Service) obstacleOf(c *change) string {
 	switch {
@@ -45,10 +31,8 @@ func (s *Service) obstacleOf(c *change) string {
 	case c.TooLarge:
 		return "its values were too large to keep"
 	}
-	for reason, kinds := range neverUndone {
-		if slices.Contains(kinds, c.Kind) {
-			return reason
-		}
+	if undo := s.cfg.Kinds.Declared(c.Kind).Traits.Undo; undo != model.Allowed {
+		return string(undo)
 	}
 	if kind, known := s.cfg.Kinds[c.Kind]; c.Op == opRemove && (!known || kind.Fixed) {
 		return "only the node itself makes contexts of this kind"
@@ -62,6 +46,7 @@ type step struct {
 	row
 	lineageKey string // the key of the context's lineage
 	schema     *model.Schema
+	declared   *model.Schema // of its kind, with the traits
 	present    *tree.Context // nil if the context is gone
 
 	exists  bool // after the undo
@@ -186,7 +171,7 @@ func (p *planner) stepOf(c *change, r row) *step {
 		r.Outcome = outcomeReady
 		r.Undoes = nil
 		r.Items = nil
-		st = &step{row: r, lineageKey: c.lineage.key, schema: p.schemaOf(c), exists: c.lineage.exists(), values: map[field]model.Value{}}
+		st = &step{row: r, lineageKey: c.lineage.key, schema: p.schemaOf(c), declared: p.cfg.Kinds.Declared(c.Kind), exists: c.lineage.exists(), values: map[field]model.Value{}}
 		if st.exists {
 			st.present = &c.lineage.context
 		}

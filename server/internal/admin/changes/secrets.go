@@ -43,7 +43,7 @@ func (d *entryBuilder) saveSecret(ctx context.Context, c *tree.Context, name str
 	case c.Schema.Kind == kindAssignment:
 		goBy = []string{runas.SettingAuthor}
 	case d.cfg.Devices.IsDevice(c.Schema.Kind):
-		goBy = d.cfg.Devices.SecretsGoBy(c.Schema.Kind)
+		goBy = d.cfg.Kinds.Declared(c.Schema.Kind).SettingsThat(model.DirectsSecrets)
 	default:
 		return true
 	}

@@ -144,7 +144,7 @@ func (v *viewer) rowOf(c *change) (row, bool) {
 
 // masked hides the paths in a setting's text that the caller may not see, unless the setting still has them.
 func (v *viewer) masked(c *change, f field, value model.Value) model.Value {
-	form, hasPaths := references.Forms[c.Kind][f.Name]
+	form, hasPaths := references.FormOf(v.cfg.Kinds.Declared(c.Kind), f.Name)
 	if !hasPaths || f.Sort != "" || value.Type() != model.TypeString {
 		return value
 	}

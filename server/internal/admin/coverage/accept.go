@@ -23,11 +23,15 @@ const (
 
 var acceptanceSchema = model.Schema{
 	Kind: kindAcceptance, Description: "Accepts a hole in the coverage, so that it no longer counts. It changes no alert or notification.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsSilencing,
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
+	},
 	Form: form,
 	Settings: []model.Setting{
-		{Name: "paths", Type: model.TypeString, Right: model.RightConfigure, Description: "Devices, folders, sites or routes, separated by commas. Each includes all below it."},
-		{Name: "aspect", Type: model.TypeString, Right: model.RightConfigure, Description: "What may be lacking there: watched, notified, routes, settings or history."},
-		{Name: "reason", Type: model.TypeString, Right: model.RightConfigure, Description: "Why that is acceptable."},
+		{Name: "paths", Means: model.CoversSubtrees, Type: model.TypeString, Right: model.RightConfigure, Description: "Devices, folders, sites or routes, separated by commas. Each includes all below it."},
+		{Name: "aspect", Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "What may be lacking there: watched, notified, routes, settings or history."},
+		{Name: "reason", Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "Why that is acceptable."},
 	},
 }
 

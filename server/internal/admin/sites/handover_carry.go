@@ -15,10 +15,6 @@ import (
 	"banyan/tree"
 )
 
-// carriedKinds are copied to the new node if they are about the device alone. Other kinds have a history
-// or secrets of their own, or belong to the site.
-var carriedKinds = []string{"alert", "maintenance", "history-policy", access.KindOverride}
-
 // carry copies the old node's definitions that are about the device to the new node, and returns the
 // originals. It adds notes for all other settings below this node that concern the device.
 func (h *handover) carry(ctx context.Context, dryRun bool) (carried []tree.Context) {
@@ -39,7 +35,8 @@ func (h *handover) carry(ctx context.Context, dryRun bool) (carried []tree.Conte
 		texts := h.moveBetween(root, newRoot)
 		isOwner := i == len(hops)-1
 		for _, c := range h.referrers(root, hop.Node, device.Path) {
-			mentions := mentionsIn(&c, texts, h.move)
+			declared := h.cfg.Kinds.Declared(c.Schema.Kind)
+			mentions := mentionsIn(&c, declared, texts, h.move)
 			isDevice := h.cfg.IsDevice(c.Schema.Kind)
 			switch {
 			case !h.seesAllOf(&c), c.Schema.Kind == kindMeterChange, c.Schema.Kind == meterscope.Kind: // see meters.go
@@ -50,7 +47,7 @@ func (h *handover) carry(ctx context.Context, dryRun bool) (carried []tree.Conte
 				if isOwner && hasNewRoot {
 					h.noteDeselected(&c, texts, root, newRoot)
 				}
-			case isOwner && hasNewRoot && slices.Contains(carriedKinds, c.Schema.Kind):
+			case isOwner && hasNewRoot && declared.Traits.Carried:
 				reason := h.carryOne(ctx, dryRun, &c, mentions, root, newRoot)
 				h.noteMentions(&c, mentions, reason)
 				if reason == "" {
@@ -138,7 +135,7 @@ func (h *handover) noteDeselected(c *tree.Context, texts *references.Move, root,
 		h.note(c, references.Note{Outcome: references.Deselected, Before: c.SettingNamed("check").Text(), Detail: detail})
 	}
 	for _, setting := range c.Schema.Settings {
-		form, holdsPaths := references.Forms[c.Schema.Kind][setting.Name]
+		form, holdsPaths := references.FormOf(h.cfg.Kinds.Declared(c.Schema.Kind), setting.Name)
 		if pattern := texts.Selecting(form, c.SettingNamed(setting.Name).Text()); holdsPaths && !form.Grants && pattern != "" {
 			h.note(c, references.Note{Setting: setting.Name, Outcome: references.Deselected, Before: pattern, Detail: detail})
 		}

@@ -128,7 +128,7 @@ func (h *handover) findDevice() error {
 func (h *handover) seesAllOf(c *tree.Context) bool {
 	hidesVariable := slices.ContainsFunc(c.Schema.Variables, func(v model.Variable) bool {
 		entity := access.Entity{Path: c.Path, Kind: c.Schema.Kind, Name: v.Name, Sort: model.EntryVariable}
-		return !access.IsSummary(c.Schema.Kind, v.Name) && !h.cfg.Router.Decide(h.who, entity, model.RightView, false).Allowed
+		return !h.cfg.Kinds.Declared(c.Schema.Kind).IsSummary(v.Name) && !h.cfg.Router.Decide(h.who, entity, model.RightView, false).Allowed
 	})
 	hidesSetting := slices.ContainsFunc(c.Schema.Settings, func(s model.Setting) bool { return !s.Secret && !h.seesSetting(h.who, c, s.Name) })
 	return h.sees(h.who, c) && !hidesVariable && !hidesSetting

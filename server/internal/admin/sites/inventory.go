@@ -151,7 +151,7 @@ func (s *Service) addHistory(ctx context.Context, list *inventory, found *site, 
 func (s *Service) addSettings(list *inventory, who access.Principal, point model.Path) {
 	same := &references.Move{From: point, To: point}
 	for _, c := range s.referrers(model.Root, s.cfg.ID, point) {
-		for _, m := range mentionsIn(&c, same, same) {
+		for _, m := range mentionsIn(&c, s.cfg.Kinds.Declared(c.Schema.Kind), same, same) {
 			if s.seesSetting(who, &c, m.setting) {
 				list.add(outcomeLeft, "setting", model.Address{Path: c.Path, Name: m.setting}, "names %s", m.before)
 			}

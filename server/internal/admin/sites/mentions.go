@@ -15,7 +15,7 @@ import (
 func (s *Service) referrers(root model.Path, owner model.NodeID, except model.Path) (found []tree.Context) {
 	isRef := func(v model.Value) bool { return v.Type() == model.TypeRef }
 	s.cfg.Tree.Walk(root, func(path model.Path) bool { return !except.Contains(path) }, func(c *tree.Context) bool {
-		hasPaths := references.Forms[c.Schema.Kind] != nil || c.Schema.Kind == access.KindOverride || slices.ContainsFunc(c.Settings, isRef)
+		hasPaths := s.cfg.Kinds.Declared(c.Schema.Kind).Means(model.HoldsPaths) || c.Schema.Kind == access.KindOverride || slices.ContainsFunc(c.Settings, isRef)
 		if hasPaths && s.cfg.History.Owner(c).Node == owner && !except.Contains(c.Path) {
 			found = append(found, *c)
 		}
@@ -35,7 +35,7 @@ type mention struct {
 
 // mentionsIn returns the settings of a context that name what moves. texts is the move in the paths of the
 // context's owner, which text settings use. refs is the move in this node's paths, which references use.
-func mentionsIn(c *tree.Context, texts, refs *references.Move) (found []mention) {
+func mentionsIn(c *tree.Context, declared *model.Schema, texts, refs *references.Move) (found []mention) {
 	others := false
 	for i, value := range c.Settings {
 		name := c.Schema.Settings[i].Name
@@ -45,7 +45,7 @@ func mentionsIn(c *tree.Context, texts, refs *references.Move) (found []mention)
 			found = append(found, mention{setting: name, before: target.String(), after: after.String(), value: moved})
 		}
 
-		if form, holdsPaths := references.Forms[c.Schema.Kind][name]; holdsPaths {
+		if form, holdsPaths := references.FormOf(declared, name); holdsPaths {
 			edit := texts.Edit(form, value)
 			others = others || edit.Others || len(edit.Unclear) > 0
 			if len(edit.Replaced) > 0 {

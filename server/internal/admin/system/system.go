@@ -30,9 +30,13 @@ import (
 // NodeSchema is the schema of /system.
 var NodeSchema = model.Schema{
 	Kind: controller.KindNode, Description: "The node itself.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing,
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: "changes to /system are not undone",
+	},
 	Form: form,
 	Settings: slices.Concat([]model.Setting{{
-		Name: controller.SettingHosts, Type: model.TypeString, Right: model.RightAdminister, Local: true, Default: model.String("localhost,127.0.0.1,::1"),
+		Name: controller.SettingHosts, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true, Default: model.String("localhost,127.0.0.1,::1"),
 		Description: "Comma-separated DNS names and IP addresses at which users reach the API. They are included in its certificate from the next start.",
 	}}, audit.AuditSettings, backups.BackupSettings, backups.SendSettings, auth.LimitSettings(), logSettings, fleet.SystemSettings,
 		isolation.SystemSettings, auth.SignInSettings, cabling.SystemSettings, query.SystemSettings, changes.SystemSettings, upgrades.SystemSettings),

@@ -55,31 +55,37 @@ const (
 	variableCount
 )
 
-func setting(name string, defaultValue model.Value, unit, description string) model.Setting {
-	return model.Setting{Name: name, Type: defaultValue.Type(), Default: defaultValue, Unit: unit, Right: model.RightConfigure, Description: description}
+func setting(name string, means model.Meaning, defaultValue model.Value, unit, description string) model.Setting {
+	return model.Setting{Name: name, Means: means, Type: defaultValue.Type(), Default: defaultValue, Unit: unit, Right: model.RightConfigure, Description: description}
 }
 
 func text(name string, optional bool, description string) model.Field {
 	return model.Field{Name: name, Type: model.TypeString, Optional: optional, Description: description}
 }
 
+const notUndone = "changes to tenants are not undone"
+
 var tenantSchema = model.Schema{
 	Kind: isolation.Kind, Description: "A customer with its own users, devices, alerts, channels and dashboards, who sees nothing of others.",
+	Traits: model.Traits{
+		Status: model.ByServiceState, Sends: model.SendsNothing, Stops: "its users and contexts are deleted",
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: notUndone,
+	},
 	Form: form,
 	Settings: []model.Setting{
-		setting(isolation.SettingAllow, model.String(""), "",
+		setting(isolation.SettingAllow, model.Plain, model.String(""), "",
 			"Addresses that its devices and channels may reach, like 10.1.0.0/16, 192.0.2.7:502, public:443. Empty allows none."),
-		setting(settingMaxDevices, model.Int64(100), "", "Maximum number of devices."),
-		setting(settingMaxEvents, model.Int64(6000), "", "Maximum number of events per minute. An event counts once per KiB of its size, rounded up."),
-		setting(settingMaxStorage, model.Int64(100<<20), "B", "Maximum size of its history, at least 1 MiB. The oldest samples are deleted to stay within it."),
-		setting(settingMaxContexts, model.Int64(5000), "", "Maximum number of contexts, including parts of devices; at least 10."),
-		setting(settingMaxUsers, model.Int64(25), "", "Maximum number of users."),
-		setting(isolation.SettingMinPollInterval, model.Duration(time.Second), "", "The shortest poll_interval that can be set for a device."),
-		setting(isolation.SettingWorker, model.String(""), "",
+		setting(settingMaxDevices, model.Plain, model.Int64(100), "", "Maximum number of devices."),
+		setting(settingMaxEvents, model.Plain, model.Int64(6000), "", "Maximum number of events per minute. An event counts once per KiB of its size, rounded up."),
+		setting(settingMaxStorage, model.Retention, model.Int64(100<<20), "B", "Maximum size of its history, at least 1 MiB. The oldest samples are deleted to stay within it."),
+		setting(settingMaxContexts, model.Plain, model.Int64(5000), "", "Maximum number of contexts, including parts of devices; at least 10."),
+		setting(settingMaxUsers, model.Plain, model.Int64(25), "", "Maximum number of users."),
+		setting(isolation.SettingMinPollInterval, model.Plain, model.Duration(time.Second), "", "The shortest poll_interval that can be set for a device."),
+		setting(isolation.SettingWorker, model.Plain, model.String(""), "",
 			"The worker that runs it, mounted at /workers/NAME; empty is this node. If left out, the least loaded worker. It cannot be changed."),
-		setting(settingReserveWorker, model.Bool(false), "", "Whether its worker is reserved for it, and runs no other tenant."),
-		setting(isolation.SettingMaxProbes, model.Int64(10), "", "Maximum number of probes, including invited ones."),
-		{Name: isolation.SettingAllowStatusPage, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
+		setting(settingReserveWorker, model.Plain, model.Bool(false), "", "Whether its worker is reserved for it, and runs no other tenant."),
+		setting(isolation.SettingMaxProbes, model.Plain, model.Int64(10), "", "Maximum number of probes, including invited ones."),
+		{Name: isolation.SettingAllowStatusPage, Means: model.Risk, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
 			Description: "Whether its administrators may publish a status page. Turning it off takes the page offline."},
 	},
 	Variables: []model.Variable{
@@ -108,6 +114,10 @@ const variableSite = "site"
 
 var probeSchema = model.Schema{
 	Kind: isolation.KindProbe, Description: "A node at a tenant's site, which connects to the provider and is mounted in the tenant's folder sites.",
+	Traits: model.Traits{
+		Status: model.ByServiceState, Sends: model.SendsNothing, Stops: "its site is no longer mounted",
+		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: notUndone,
+	},
 	Variables: []model.Variable{
 		{Name: links.VariableState, Type: model.TypeString, Description: "The state of its link, such as invited, up, connecting or stale; unlinked if it has none."},
 		{Name: controller.VariableDetail, Type: model.TypeString, Description: "Why it is in this state."},
@@ -140,6 +150,10 @@ var (
 
 var usersSchema = model.Schema{
 	Kind: isolation.KindUsers, Description: "The users of a tenant. They log in as TENANT.NAME.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing,
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: notUndone,
+	},
 	Functions: []model.Function{
 		{Name: functionList, Right: model.RightAdminister, Local: true, Idempotent: true, Description: "Lists the users.",
 			Results: []model.Field{{Name: "users", Type: model.TypeTable, Description: "The columns are user, right and enabled."}}},

@@ -310,6 +310,7 @@ func (e *engine) attach(d *definition, key string, c *tree.Context, i int, check
 	in.slot = c.Slots.First + tree.Slot(i)
 	in.typ = v.Type
 	in.kind = c.Schema.Kind
+	in.traits = &e.Kinds.Declared(in.kind).Traits
 	in.check = check
 	in.mounted = !controller.Own(c)
 	in.device = isDevice(c.Schema) || in.kind == devices.KindAvailability && d.path.Base() == builtin.DeviceDown

@@ -50,7 +50,10 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 	}
 
 	quote := func(variable string) { // a summary can name any part of its device
-		if there && access.HasSummaries(c.Schema) && access.IsSummary(c.Schema.Kind, variable) {
+		if !there {
+			return
+		}
+		if declared := e.Kinds.Declared(c.Schema.Kind); declared.HasSummaries(c.Schema) && declared.IsSummary(variable) {
 			r.Named = []model.Path{access.NameAllBelow(in.path)}
 		}
 	}

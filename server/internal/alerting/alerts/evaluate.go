@@ -26,6 +26,7 @@ type input struct {
 	slot    tree.Slot
 	typ     model.Type
 	kind    string
+	traits  *model.Traits // of the kind; nil until it is bound
 
 	bound, mounted, device bool
 	linkDown               bool // the variable is behind a link that is down

@@ -2,13 +2,11 @@ package alerts
 
 import (
 	"math"
-	"slices"
 	"time"
 
 	"banyan/condition"
 	"banyan/devices"
 	"banyan/model"
-	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/alerts/template"
 	"banyan/server/internal/collection/disks"
@@ -119,22 +117,22 @@ func (e *engine) observe(in *instance, verdict lifecycle.Verdict, reason string)
 	in.Observe(e.step(in, nil), verdict, reason)
 }
 
-// hasState reports whether the variable is the state of a device or of a part of the node.
+// hasState reports whether the variable is the state of a device or of a part of the node. That of a
+// report describes its schedule instead.
 func (in *instance) hasState() bool {
-	return in.variable == devices.VariableState && (in.device || slices.Contains(statefulKinds, in.kind))
+	reportsState := in.traits != nil && in.traits.Status != model.ByQuality && in.traits.Sends != model.SendsReports
+	return in.variable == devices.VariableState && (in.device || reportsState)
 }
 
 // switchedOff reports whether the variable is a state which says that its context was disabled. A report
 // is idle once its schedule is removed.
 func (in *instance) switchedOff() bool {
 	state := in.value.Text()
-	if in.variable == devices.VariableState && slices.Contains(builtin.ReportKinds, in.kind) {
+	if in.variable == devices.VariableState && in.traits != nil && in.traits.Sends == model.SendsReports {
 		return state == devices.StateDisabled || state == "idle"
 	}
 	return in.hasState() && state == devices.StateDisabled
 }
-
-var statefulKinds = slices.Concat([]string{"link", "route"}, builtin.ChannelKinds)
 
 // noEvidence returns the reason why a good sample does not prove a recovery, or "".
 func (e *engine) noEvidence(in *instance) string {

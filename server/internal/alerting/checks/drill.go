@@ -18,7 +18,7 @@ const (
 )
 
 var drillSetting = model.Setting{
-	Name: "allow_drills", Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
+	Name: "allow_drills", Means: model.Risk, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
 	Description: "Whether operators may start drills of these devices.",
 }
 

@@ -59,32 +59,37 @@ const FunctionCoverage = "coverage"
 
 // parameters are the settings of an override that change a check.
 var parameters = []model.Setting{
-	setting(settingWarning, model.TypeFloat64, "The threshold of the warning level, in the unit of the check."),
-	setting(settingCritical, model.TypeFloat64, "The threshold of the critical level, in the unit of the check."),
-	setting(settingHysteresis, model.TypeFloat64, "How far the value must return past a threshold to leave its level."),
-	setting(settingDelay, model.TypeDuration, "How long a level must hold before it counts."),
-	setting(settingEnabled, model.TypeBool, "False withdraws the alerts of the check and raises no more."),
-	setting(settingSeverity, model.TypeString, "The severity of its alerts at any level, such as info or critical."),
+	setting(settingWarning, model.Plain, model.TypeFloat64, "The threshold of the warning level, in the unit of the check."),
+	setting(settingCritical, model.Plain, model.TypeFloat64, "The threshold of the critical level, in the unit of the check."),
+	setting(settingHysteresis, model.Plain, model.TypeFloat64, "How far the value must return past a threshold to leave its level."),
+	setting(settingDelay, model.Plain, model.TypeDuration, "How long a level must hold before it counts."),
+	setting(settingEnabled, model.Plain, model.TypeBool, "False withdraws the alerts of the check and raises no more."),
+	setting(settingSeverity, model.Plain, model.TypeString, "The severity of its alerts at any level, such as info or critical."),
 }
 
 // patternSettings are the settings of an override that select rows, in the order of selectors.
 var patternSettings = []model.Setting{
-	setting(settingName, model.TypeString, "Only rows whose name matches, like Te*,Po*. A pattern has * and ?, ignores case, and excludes if it begins with !."),
-	setting(settingAlias, model.TypeString, "Only ports whose alias, the description set on the device, matches, like *uplink*."),
-	setting(settingNeighbour, model.TypeString, "Only ports whose latest LLDP or CDP neighbour has a matching name, like core-*."),
+	setting(settingName, model.Plain, model.TypeString, "Only rows whose name matches, like Te*,Po*. A pattern has * and ?, ignores case, and excludes if it begins with !."),
+	setting(settingAlias, model.Plain, model.TypeString, "Only ports whose alias, the description set on the device, matches, like *uplink*."),
+	setting(settingNeighbour, model.Plain, model.TypeString, "Only ports whose latest LLDP or CDP neighbour has a matching name, like core-*."),
 }
 
-func setting(name string, t model.Type, description string) model.Setting {
-	return model.Setting{Name: name, Type: t, Right: model.RightConfigure, Description: description}
+func setting(name string, means model.Meaning, t model.Type, description string) model.Setting {
+	return model.Setting{Name: name, Means: means, Type: t, Right: model.RightConfigure, Description: description}
 }
 
 var overrideSchema = model.Schema{
 	Kind: KindOverride, Description: "Changes a check for a row, a device, a folder or the devices with some tags. A setting without a value changes nothing.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "its check goes back to its usual limits",
+		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed,
+		Carried: true,
+	},
 	Form: overrideForm,
 	Settings: slices.Concat([]model.Setting{
-		setting(settingCheck, model.TypeString, "The name of the check, such as temperature."),
-		setting(settingTarget, model.TypeRef, "The row, device or folder to which it applies. Without it, all devices of the node."),
-		setting(settingTags, model.TypeString, "Applies it only where the tags match, like role=access."),
+		setting(settingCheck, model.Plain, model.TypeString, "The name of the check, such as temperature."),
+		setting(settingTarget, model.Plain, model.TypeRef, "The row, device or folder to which it applies. Without it, all devices of the node."),
+		setting(settingTags, model.Plain, model.TypeString, "Applies it only where the tags match, like role=access."),
 	}, parameters, patternSettings),
 }
 
@@ -114,8 +119,9 @@ var overrideResult = []model.Field{{Name: "override", Type: model.TypeRef, Descr
 // Schema is that of the context at Path.
 var Schema = model.Schema{
 	Kind: Kind, Description: "The checks that come with the devices of this node. Overrides are below it.",
+	Traits: model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed},
 	Settings: []model.Setting{{
-		Name: SettingNotify, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
+		Name: SettingNotify, Means: model.Safeguard, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
 		Description: "Whether the alerts of checks are notified.",
 	}, drillSetting},
 	Functions: []model.Function{

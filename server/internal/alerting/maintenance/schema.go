@@ -23,20 +23,25 @@ const (
 
 var schema = model.Schema{
 	Kind: Kind, Description: "A maintenance window: alerts are still listed, but nobody is notified and no corrective action runs.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsSilencing,
+		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed,
+		Carried: true,
+	},
 	Form: form,
 	Settings: slices.Concat([]model.Setting{
-		setting(settingEnabled, model.TypeBool, model.Bool(true), "False switches the window off."),
-		text("paths", "Patterns separated by commas. The window covers matching contexts and definitions, and everything below them."),
-		setting("from", model.TypeTime, model.Value{}, "Not before this time. Without it, the time at which the window is stored."),
-		setting("until", model.TypeTime, model.Value{}, "Not after this time. A one-off window needs it."),
-		text("at", "Makes the window recur: the time of day when it starts, like 02:00."),
-		setting("duration", model.TypeDuration, model.Duration(0), "How long a recurring window lasts, at most 168h."),
-		text("days", "The days on which it starts, like mon-fri or sat,sun; empty is every day."),
-		text("timezone", "The time zone of at and days, like Europe/Berlin. Without it, the node's is stored."),
-		text("comment", "What the window is for."),
+		setting(settingEnabled, model.Plain, model.TypeBool, model.Bool(true), "False switches the window off."),
+		model.TextOption("paths", model.HoldsPathList|model.CoversSubtrees, "Patterns separated by commas. The window covers matching contexts and definitions, and everything below them."),
+		setting("from", model.Plain, model.TypeTime, model.Value{}, "Not before this time. Without it, the time at which the window is stored."),
+		setting("until", model.Plain, model.TypeTime, model.Value{}, "Not after this time. A one-off window needs it."),
+		model.TextOption("at", model.Plain, "Makes the window recur: the time of day when it starts, like 02:00."),
+		setting("duration", model.Plain, model.TypeDuration, model.Duration(0), "How long a recurring window lasts, at most 168h."),
+		model.TextOption("days", model.Plain, "The days on which it starts, like mon-fri or sat,sun; empty is every day."),
+		model.TextOption("timezone", model.Plain, "The time zone of at and days, like Europe/Berlin. Without it, the node's is stored."),
+		model.TextOption("comment", model.Plain, "What the window is for."),
 	}, runas.Settings, []model.Setting{
-		text(schedule.SettingEndedEarly, "The times at which single occurrences of a recurring window were ended, separated by commas."),
-		text(schedule.SettingGaps, "Written by the node: the periods in which the window was over, before it got a later end. Reports do not count them."),
+		model.TextOption(schedule.SettingEndedEarly, model.Plain, "The times at which single occurrences of a recurring window were ended, separated by commas."),
+		model.TextOption(schedule.SettingGaps, model.Plain, "Written by the node: the periods in which the window was over, before it got a later end. Reports do not count them."),
 	}),
 	Variables: []model.Variable{
 		runas.Variable,
@@ -57,10 +62,6 @@ var form = model.Form{
 	{Setting: "gaps", Internal: true},
 }
 
-func setting(name string, t model.Type, defaultValue model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: t, Default: defaultValue, Right: model.RightConfigure, Description: description}
-}
-
-func text(name, description string) model.Setting {
-	return setting(name, model.TypeString, model.Value{}, description)
+func setting(name string, means model.Meaning, t model.Type, defaultValue model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Means: means, Type: t, Default: defaultValue, Right: model.RightConfigure, Description: description}
 }

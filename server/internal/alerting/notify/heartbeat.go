@@ -28,17 +28,21 @@ const heartbeatKey = "h/"
 
 var heartbeatSchema = model.Schema{
 	Kind: KindHeartbeat, Description: "Calls an outside service regularly while this node can raise and deliver alerts. That service alarms when the calls stop.",
+	Traits: model.Traits{
+		Status: model.ByServiceState, Sends: model.SendsNotifications, Stops: stopsNotifications,
+		Tenants: model.Refused, Displays: model.ShowsState, Undo: model.Allowed,
+	},
 	Form: heartbeatForm,
 	Settings: []model.Setting{
 		address(transport.SettingURL, "", "The http:// or https:// address to post to. Everyone who may view the heartbeat can read it."),
 		secret(transport.SettingSecretURL, "Instead of url, for an address that is a credential."),
 		secret(transport.SettingHeaders, "Further headers, one Name: value a line."),
 		address(transport.SettingCA, "", "Certificates to trust instead of the system's, as PEM."),
-		text(settingChannel, "Channels that must be able to deliver, separated by commas."),
-		text(settingRoute, "Routes that must work, along with their channels, separated by commas."),
-		option(settingInterval, model.Duration(time.Minute), "The time between calls, 1s to 24h."),
-		option(settingTimeout, model.Duration(10*time.Second), "How long the node's checks and the call may each take, 100ms to 5m."),
-		option(settingEnabled, model.Bool(true), "If false, no calls are made."),
+		model.TextOption(settingChannel, model.Plain, "Channels that must be able to deliver, separated by commas."),
+		model.TextOption(settingRoute, model.Plain, "Routes that must work, along with their channels, separated by commas."),
+		model.Option(settingInterval, model.Plain, model.Duration(time.Minute), "The time between calls, 1s to 24h."),
+		model.Option(settingTimeout, model.Plain, model.Duration(10*time.Second), "How long the node's checks and the call may each take, 100ms to 5m."),
+		model.Option(settingEnabled, model.Plain, model.Bool(true), "If false, no calls are made."),
 	},
 	Variables: []model.Variable{
 		{Name: "state", Type: model.TypeString, Description: "idle (not yet tried), ok, failing or disabled."},

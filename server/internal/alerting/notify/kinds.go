@@ -69,19 +69,9 @@ const (
 	functionResend     = "resend"
 )
 
-// option is a setting that needs the right to configure.
-func option(name string, standard model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: standard.Type(), Default: standard, Right: model.RightConfigure, Description: description}
-}
-
-// text is an option without a default.
-func text(name, description string) model.Setting {
-	return model.Setting{Name: name, Type: model.TypeString, Right: model.RightConfigure, Description: description}
-}
-
 // address is a setting that decides where alerts go or who can read them on the way.
 func address(name, standard, description string) model.Setting {
-	s := model.Setting{Name: name, Type: model.TypeString, Right: model.RightAdminister, Description: description}
+	s := model.Setting{Name: name, Means: model.HoldsAddress, Type: model.TypeString, Right: model.RightAdminister, Description: description}
 	if standard != "" {
 		s.Default = model.String(standard)
 	}
@@ -98,23 +88,35 @@ func secret(name, description string) model.Setting {
 // use UTC, since a program may read them.
 func wordingSettings(zone string) []model.Setting {
 	return []model.Setting{
-		text(message.SettingTitle, "Go template of the title or subject, like {{.Severity}}: {{.Alert.Message}}. Empty uses the default."),
-		text(message.SettingText, "Go template of the plain text. Empty lists the alerts."),
-		option(message.SettingTimezone, model.String(zone), "The time zone of the times in messages, like Europe/Berlin. Local is the node's."),
-		text(settingRateLimit, "The most messages in a period, like 10/1m. What it holds back is sent as one digest. Empty is no limit."),
+		model.TextOption(message.SettingTitle, model.Plain, "Go template of the title or subject, like {{.Severity}}: {{.Alert.Message}}. Empty uses the default."),
+		model.TextOption(message.SettingText, model.Plain, "Go template of the plain text. Empty lists the alerts."),
+		model.Option(message.SettingTimezone, model.Plain, model.String(zone), "The time zone of the times in messages, like Europe/Berlin. Local is the node's."),
+		model.TextOption(settingRateLimit, model.Plain, "The most messages in a period, like 10/1m. What it holds back is sent as one digest. Empty is no limit."),
 		personalSetting,
 	}
 }
 
-func channelSchema(kind, description string, form model.Form, own ...model.Setting) model.Schema {
+const stopsNotifications = "its notifications are no longer sent"
+
+// channelSchema declares a kind of channel. Only one that connects through package egress can be kept from
+// the node's own host, so only that is for tenants and for the node above.
+func channelSchema(kind, description string, usesEgress bool, form model.Form, own ...model.Setting) model.Schema {
+	tenants := model.Refused
+	if usesEgress {
+		tenants = model.Allowed
+	}
 	return model.Schema{
+		Traits: model.Traits{
+			Status: model.ByServiceState, Sends: model.SendsNotifications, Stops: stopsNotifications,
+			Tenants: tenants, Displays: model.ShowsState, Undo: model.Allowed, OverLinks: usesEgress,
+		},
 		Kind: kind, Description: description, Form: slices.Concat(form, channelForm),
 		Settings: slices.Concat(own, []model.Setting{
 			address(transport.SettingCA, "", "Certificates to trust instead of the system's, as PEM."),
 			address(message.SettingConsoleURL, "", "The console's address in links, like https://banyan.example.com. Empty is this node's; none leaves links out."),
-			option(settingEnabled, model.Bool(true), "If false, notifications fail at once and go to the route's fallback channel."),
-			option(settingTimeout, model.Duration(10*time.Second), "How long one attempt may take, 100ms to 5m."),
-			option(settingRetryFor, model.Duration(24*time.Hour), "How long a notification is retried, 1s to 720h."),
+			model.Option(settingEnabled, model.Plain, model.Bool(true), "If false, notifications fail at once and go to the route's fallback channel."),
+			model.Option(settingTimeout, model.Plain, model.Duration(10*time.Second), "How long one attempt may take, 100ms to 5m."),
+			model.Option(settingRetryFor, model.Plain, model.Duration(24*time.Hour), "How long a notification is retried, 1s to 720h."),
 		}),
 		Variables: []model.Variable{
 			{Name: "state", Type: model.TypeString, Description: "idle (nothing sent since the start), ok, failing or disabled."},
@@ -165,7 +167,7 @@ var channelFunctions = []model.Function{
 		Results: []model.Field{{Name: "alerts", Type: model.TypeInt64, Description: "How many alerts the reminder has."}}},
 }
 
-var webhookSchema = channelSchema(KindWebhook, "A channel that posts notifications over HTTP: to your own service, Slack, Teams, Telegram, ntfy, PagerDuty or Twilio.", webhookForm,
+var webhookSchema = channelSchema(KindWebhook, "A channel that posts notifications over HTTP: to your own service, Slack, Teams, Telegram, ntfy, PagerDuty or Twilio.", true, webhookForm,
 	slices.Concat([]model.Setting{
 		address(transport.SettingURL, "", "The http:// or https:// address. Everyone who may view the channel can read it."),
 		secret(transport.SettingSecretURL, "Instead of url, for an address that is a credential, as with Slack and Teams."),
@@ -181,10 +183,10 @@ var webhookSchema = channelSchema(KindWebhook, "A channel that posts notificatio
 		address(transport.SettingContentType, transport.MediaJSON, "The media type of template."),
 	}, wordingSettings("UTC"))...)
 
-var emailSchema = channelSchema(KindEmail, "A channel that sends notifications as mail through an SMTP server.", emailForm,
+var emailSchema = channelSchema(KindEmail, "A channel that sends notifications as mail through an SMTP server.", true, emailForm,
 	slices.Concat([]model.Setting{
 		address(transport.SettingServer, "", "HOST or HOST:PORT. The default port is 587 for starttls, 465 for tls and 25 for none."),
-		address(transport.SettingTLS, transport.TLSStartTLS, "starttls (required, not opportunistic), tls (from the first byte) or none."),
+		address(transport.SettingTLS, transport.TLSStartTLS, "starttls (required, not opportunistic), tls (from the first byte) or none.").WeakenedBy("none"),
 		address(transport.SettingFrom, "", "The sender's address."),
 		address(transport.SettingTo, "", "Up to 100 recipients, separated by commas."),
 		address(transport.SettingUsername, "", "For SMTP authentication, which needs TLS."),
@@ -196,7 +198,8 @@ var emailSchema = channelSchema(KindEmail, "A channel that sends notifications a
 		address(transport.SettingOAuthScope, "", "The scope of client credentials. Empty is https://outlook.office365.com/.default."),
 	}, wordingSettings("Local"))...)
 
-var xmppSchema = channelSchema(KindXMPP, "A channel that sends notifications as XMPP (Jabber) messages to users and rooms.", xmppForm,
+// The XMPP client library dials by itself.
+var xmppSchema = channelSchema(KindXMPP, "A channel that sends notifications as XMPP (Jabber) messages to users and rooms.", false, xmppForm,
 	slices.Concat([]model.Setting{
 		address(transport.SettingUsername, "", "The account that sends, like banyan@example.com."),
 		secret(transport.SettingPassword, "The account's password."),
@@ -206,7 +209,7 @@ var xmppSchema = channelSchema(KindXMPP, "A channel that sends notifications as 
 		address(transport.SettingTLS, transport.TLSStartTLS, "starttls (required, not opportunistic) or tls (from the first byte)."),
 	}, wordingSettings("Local"))...)
 
-var alertmanagerSchema = channelSchema(KindAlertmanager, "A channel that posts alerts to Prometheus Alertmanager.", alertmanagerForm,
+var alertmanagerSchema = channelSchema(KindAlertmanager, "A channel that posts alerts to Prometheus Alertmanager.", true, alertmanagerForm,
 	address(transport.SettingURL, "", "Alertmanager's address, like http://alertmanager.example.com:9093."),
 	address(transport.SettingUsername, "", "For HTTP basic authentication."),
 	secret(transport.SettingPassword, "For HTTP basic authentication."),
@@ -215,29 +218,34 @@ var alertmanagerSchema = channelSchema(KindAlertmanager, "A channel that posts a
 
 var routeSchema = model.Schema{
 	Kind: KindRoute, Description: "Chooses which alerts of this node and of the nodes below it go to which channels.",
+	Traits: model.Traits{
+		Status: model.ByServiceState, Sends: model.SendsNothing, Stops: stopsNotifications,
+		Tenants: model.Allowed, Displays: model.ShowsState, Undo: model.Allowed,
+		Alerting: true,
+	},
 	Form: routeForm,
 	Settings: slices.Concat([]model.Setting{
-		text(settingChannel, "Paths of channels, rotas or users, separated by commas."),
-		text(settingSeverity, "The minimum severity: debug, info, notice, warning, error or critical. Empty is all."),
-		text(settingPaths, "Patterns of the contexts that alerts are about, separated by commas. A path without * includes all below it. Empty is all."),
-		text(settingDefinitions, "Patterns of alert definitions, like /**/alerts/hot. Empty is all."),
-		text(settingTags, "The tags of the contexts that alerts are about, like env=prod, floor!=2. Empty is all."),
-		text(settingLabels, "The labels of alerts, like check=port-down, check=port-errors. Empty is all."),
-		text(settingSchedule, "When it notifies, like mon-fri 08:00-18:00; sat 10:00-14:00. Empty is always."),
-		option(settingTimezone, model.String("Local"), "The time zone of schedule, like Europe/Berlin. Local is the node's."),
-		option(settingGroupBy, model.String("definition"), "What alerts in one notification share: definition, node, path, severity, alert, tags.NAME or labels.NAME, separated by commas."),
-		option(settingGroupWait, model.Duration(time.Second), "How long to wait for more alerts of a group."),
-		option(settingGroupInterval, model.Duration(5*time.Second), "The minimum time between notifications of a group."),
-		option(settingGather, model.Duration(2*time.Minute), "How long a site that comes back must be quiet before mail and chats get one summary of it. 0s sends each message at once."),
-		option(settingCombine, model.Bool(true), "Whether the alerts of one outage share an incident in PagerDuty. An unrelated critical alert still gets its own."),
-		option(settingRepeat, model.Duration(4*time.Hour), "The time between reminders of an active, unacknowledged alert. 0s sends none."),
-		text(settingEscalate, "Further channels, rotas or users for an alert that stays unacknowledged, like 15m /channels/oncall, 1h /channels/boss."),
-		text(settingFallback, "The channel, rota or user that gets a copy of a notification that fails or is late."),
-		option(settingFallbackAfter, model.Duration(30*time.Second), "How long a notification may wait before it counts as late."),
-		option(settingSendAcknowledged, model.Bool(true), "Whether acknowledgements are sent."),
-		option(settingSendResolved, model.Bool(true), "Whether the end of an alert is sent."),
-		option(settingUnknownAfter, model.Duration(time.Minute), "How long the input of an alert may be stale or bad before that is sent. 0s sends nothing."),
-		option(settingEnabled, model.Bool(true), "If false, the route sends only the acknowledgement and the end of what it has sent."),
+		model.TextOption(settingChannel, model.Plain, "Paths of channels, rotas or users, separated by commas."),
+		model.TextOption(settingSeverity, model.Plain, "The minimum severity: debug, info, notice, warning, error or critical. Empty is all."),
+		model.TextOption(settingPaths, model.HoldsPathList|model.HoldsSubtrees, "Patterns of the contexts that alerts are about, separated by commas. A path without * includes all below it. Empty is all."),
+		model.TextOption(settingDefinitions, model.HoldsPathList|model.HoldsSubtrees, "Patterns of alert definitions, like /**/alerts/hot. Empty is all."),
+		model.TextOption(settingTags, model.Plain, "The tags of the contexts that alerts are about, like env=prod, floor!=2. Empty is all."),
+		model.TextOption(settingLabels, model.Plain, "The labels of alerts, like check=port-down, check=port-errors. Empty is all."),
+		model.TextOption(settingSchedule, model.Plain, "When it notifies, like mon-fri 08:00-18:00; sat 10:00-14:00. Empty is always."),
+		model.Option(settingTimezone, model.Plain, model.String("Local"), "The time zone of schedule, like Europe/Berlin. Local is the node's."),
+		model.Option(settingGroupBy, model.Plain, model.String("definition"), "What alerts in one notification share: definition, node, path, severity, alert, tags.NAME or labels.NAME, separated by commas."),
+		model.Option(settingGroupWait, model.Plain, model.Duration(time.Second), "How long to wait for more alerts of a group."),
+		model.Option(settingGroupInterval, model.Plain, model.Duration(5*time.Second), "The minimum time between notifications of a group."),
+		model.Option(settingGather, model.Plain, model.Duration(2*time.Minute), "How long a site that comes back must be quiet before mail and chats get one summary of it. 0s sends each message at once."),
+		model.Option(settingCombine, model.Plain, model.Bool(true), "Whether the alerts of one outage share an incident in PagerDuty. An unrelated critical alert still gets its own."),
+		model.Option(settingRepeat, model.Plain, model.Duration(4*time.Hour), "The time between reminders of an active, unacknowledged alert. 0s sends none."),
+		model.TextOption(settingEscalate, model.Plain, "Further channels, rotas or users for an alert that stays unacknowledged, like 15m /channels/oncall, 1h /channels/boss."),
+		model.TextOption(settingFallback, model.Plain, "The channel, rota or user that gets a copy of a notification that fails or is late."),
+		model.Option(settingFallbackAfter, model.Plain, model.Duration(30*time.Second), "How long a notification may wait before it counts as late."),
+		model.Option(settingSendAcknowledged, model.Plain, model.Bool(true), "Whether acknowledgements are sent."),
+		model.Option(settingSendResolved, model.Plain, model.Bool(true), "Whether the end of an alert is sent."),
+		model.Option(settingUnknownAfter, model.Plain, model.Duration(time.Minute), "How long the input of an alert may be stale or bad before that is sent. 0s sends nothing."),
+		model.Option(settingEnabled, model.Plain, model.Bool(true), "If false, the route sends only the acknowledgement and the end of what it has sent."),
 	}, runas.Settings, standbySettings),
 	Variables: []model.Variable{
 		{Name: "state", Type: model.TypeString, Description: "ok, off-duty (outside its schedule, or on standby), failing or disabled."},

@@ -21,7 +21,7 @@ const userMark = "@"
 const detailOnlyPersonal = "the channel has no recipients of its own, and delivers only to rotas and users"
 
 var personalSetting = model.Setting{
-	Name: contact.SettingPersonal, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
+	Name: contact.SettingPersonal, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
 	Description: "Whether it delivers to users' own addresses, for routes that name a rota or a user. It then needs no recipients of its own.",
 }
 

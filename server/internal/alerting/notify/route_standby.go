@@ -26,8 +26,8 @@ const (
 )
 
 var standbySettings = []model.Setting{
-	option(standby.SettingAfter, model.Duration(0), "Notifies only once the node above from which this is set has been unreachable for so long, 10s to 24h. 0s always notifies."),
-	text(standby.SettingWay, "Written by the node: the way to the node that has set standby_after."),
+	model.Option(standby.SettingAfter, model.Plain, model.Duration(0), "Notifies only once the node above from which this is set has been unreachable for so long, 10s to 24h. 0s always notifies."),
+	model.TextOption(standby.SettingWay, model.Plain, "Written by the node: the way to the node that has set standby_after."),
 }
 
 var reportLinkFunction = model.Function{

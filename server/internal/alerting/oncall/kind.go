@@ -43,10 +43,6 @@ func textColumns(names ...string) (columns []model.Column) {
 	return columns
 }
 
-func option(name string, standard model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: standard.Type(), Default: standard, Right: model.RightConfigure, Description: description}
-}
-
 var periodParameters = []model.Field{
 	{Name: "from", Type: model.TypeString, Optional: true, Description: "Like 2030-01-07 09:00 in the rota's time zone, or an RFC 3339 time. By default now."},
 	{Name: "until", Type: model.TypeString, Optional: true, Description: "The end, written like from."},
@@ -55,18 +51,22 @@ var periodParameters = []model.Field{
 
 var schema = model.Schema{
 	Kind: Kind, Description: "Says which user is on call when. A route that names it notifies that user.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "its notifications are no longer sent",
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
+	},
 	Form: form,
 	Settings: []model.Setting{
-		option(settingUsers, model.String(""), "Users of this node in the order of their turns, separated by commas."),
-		option(settingShift, model.Duration(7*day), "How long a turn lasts by the local clock, 1h to 90d."),
-		option(settingStart, model.String("2024-01-01 09:00"), "When the first user's first turn begins. It sets the time of handovers; the default is a Monday."),
-		option(settingHours, model.String(""), "When these users are on call, like mon-fri 08:00-18:00. Empty is always."),
-		{Name: settingTimezone, Type: model.TypeString, Right: model.RightConfigure,
+		model.Option(settingUsers, model.Plain, model.String(""), "Users of this node in the order of their turns, separated by commas."),
+		model.Option(settingShift, model.Plain, model.Duration(7*day), "How long a turn lasts by the local clock, 1h to 90d."),
+		model.Option(settingStart, model.Plain, model.String("2024-01-01 09:00"), "When the first user's first turn begins. It sets the time of handovers; the default is a Monday."),
+		model.Option(settingHours, model.Plain, model.String(""), "When these users are on call, like mon-fri 08:00-18:00. Empty is always."),
+		{Name: settingTimezone, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure,
 			Description: "The time zone of handovers, hours and holidays, like Europe/Berlin. Without it, the node's is stored."},
-		option(settingLayers, model.TableValue(&model.Table{Columns: textColumns(layerFields...)}),
+		model.Option(settingLayers, model.Plain, model.TableValue(&model.Table{Columns: textColumns(layerFields...)}),
 			"Further rotations, each of which wins over those before it during its hours. holidays is off, all-day, only or empty."),
-		option(settingHolidays, model.String(""), "Dates for the holiday rules of layers, like 2030-04-19, or 12-25 for every year, separated by commas."),
-		{Name: settingOverrides, Type: model.TypeTable, Right: model.RightConfigure, Default: model.TableValue(&model.Table{Columns: overrideColumns}),
+		model.Option(settingHolidays, model.Plain, model.String(""), "Dates for the holiday rules of layers, like 2030-04-19, or 12-25 for every year, separated by commas."),
+		{Name: settingOverrides, Means: model.Plain, Type: model.TypeTable, Right: model.RightConfigure, Default: model.TableValue(&model.Table{Columns: overrideColumns}),
 			Description: "Who stands in when. The functions add_override and remove_override change it."},
 	},
 	Variables: []model.Variable{

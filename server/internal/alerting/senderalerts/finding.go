@@ -57,7 +57,7 @@ func (s *service) losses(sender *tree.Context, l *senders.Losses, lastTo model.P
 	f := finding{to: cmp.Or(l.To, lastTo), seen: l.Last}
 	f.Description = l.Hint
 	f.Named = slices.Clone(l.Named)
-	if to := s.subjectFor(f.to); to.Path == f.to && access.HasSummaries(to.Schema) { // the cause can name any part
+	if to := s.subjectFor(f.to); to.Path == f.to && s.Kinds.Declared(to.Schema.Kind).HasSummaries(to.Schema) { // the cause can name any part
 		f.Named = append(f.Named, access.NameAllBelow(to.Path))
 	}
 

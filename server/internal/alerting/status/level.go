@@ -23,53 +23,36 @@ func (l level) String() string {
 	return [...]string{"ok", "warning", "unknown", "error", "critical", "down"}[l]
 }
 
-// role says how the status of a context is determined.
-type role uint8
-
-const (
-	roleOther role = iota // by the quality of its variables
-	roleDevice
-	roleLink
-	roleService // a part of the node that reports a state, such as a rule or a channel
-)
-
-var serviceKinds = map[string]bool{
-	"mount": true, "rule": true, "processor": true, "route": true, "webhook": true, "email": true, "alertmanager": true,
-	"xmpp": true, "heartbeat": true, "tenant": true, "tenant-probe": true, "desk": true,
-}
-
-// roleOf returns the role for a schema. It recognizes devices by their variables, because a mounted
-// context may come from a driver that this node lacks.
-func roleOf(s *model.Schema) role {
-	switch {
-	case s.Kind == "link":
-		return roleLink
-	case serviceKinds[s.Kind]:
-		return roleService
-	case s.VariableIndex(devices.VariableStateSince) >= 0 && s.VariableIndex(devices.VariablePolls) >= 0:
-		return roleDevice
+// roleOf returns the role of a context in a status. It also recognizes devices by their variables,
+// because a mounted context may come from a driver that this node lacks.
+func roleOf(s *model.Schema, declared model.Declarations) model.StatusRole {
+	if s.VariableIndex(devices.VariableStateSince) >= 0 && s.VariableIndex(devices.VariablePolls) >= 0 {
+		return model.ByDeviceState
 	}
-	return roleOther
+	if role := declared(s.Kind).Traits.Status; role != model.ByDeviceState {
+		return role
+	}
+	return model.ByQuality // an export hides its state
 }
 
 // stateLevels has the states that are not ok. What was switched off on purpose is ok.
-var stateLevels = map[role]map[string]level{
-	roleDevice: {
+var stateLevels = map[model.StatusRole]map[string]level{
+	model.ByDeviceState: {
 		"": levelUnknown, devices.StateStarting: levelUnknown, devices.StateSuspended: levelUnknown,
 		devices.StateNoResponse: levelDown, devices.StateFailed: levelDown, devices.StateMisconfigured: levelDown,
 	},
-	roleLink: {
+	model.ByLinkState: {
 		"": levelUnknown, "starting": levelUnknown, "partial": levelWarning, "withdrawn": levelWarning,
 		"connecting": levelDown, "stalled": levelDown, "stale": levelDown, "refused": levelDown, "incomplete": levelDown,
 	},
-	roleService: {
-		"stale": levelUnknown, "failing": levelWarning, "failed": levelWarning, "stopped": levelWarning,
+	model.ByServiceState: {
+		"stale": levelUnknown, "failing": levelWarning, "incomplete": levelWarning, "failed": levelWarning, "stopped": levelWarning,
 		"refused": levelWarning, "withdrawn": levelWarning, "loop": levelWarning, "connecting": levelWarning, "stalled": levelWarning,
 	},
 }
 
 // levelOf is the status of one context, without its alerts.
-func levelOf(r role, s *tree.Summary) level {
+func levelOf(r model.StatusRole, s *tree.Summary) level {
 	if s.Unreachable != 0 || s.Outdated {
 		return levelUnknown
 	}
@@ -77,9 +60,9 @@ func levelOf(r role, s *tree.Summary) level {
 		return l
 	}
 	switch {
-	case r == roleOther && s.Worst.Reason == model.ReasonParent:
+	case r == model.ByQuality && s.Worst.Reason == model.ReasonParent:
 		return levelUnknown
-	case r == roleOther && s.Worst.Reason == model.ReasonNoReply:
+	case r == model.ByQuality && s.Worst.Reason == model.ReasonNoReply:
 		return levelDown // a part of a device that does not answer
 	}
 	return levelWarning
@@ -118,9 +101,9 @@ func (t *tally) worsen(l level, cause model.Path) {
 	}
 }
 
-func (t *tally) addContext(path model.Path, r role, l level) {
+func (t *tally) addContext(path model.Path, r model.StatusRole, l level) {
 	t.worsen(l, path)
-	if r != roleDevice && r != roleLink {
+	if r != model.ByDeviceState && r != model.ByLinkState {
 		return
 	}
 	switch l {

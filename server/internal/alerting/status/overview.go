@@ -40,7 +40,7 @@ type site struct {
 // problem is a device, link or mount that does not work.
 type problem struct {
 	context tree.Context
-	role    role
+	role    model.StatusRole
 	level   level
 	state   string
 }
@@ -67,7 +67,7 @@ func (o *overview) siteOf(via []string, path model.Path) *site {
 }
 
 // add counts a context for its site and the total, and lists it if it is a problem.
-func (o *overview) add(c *tree.Context, s *tree.Summary, r role, l level) {
+func (o *overview) add(c *tree.Context, s *tree.Summary, r model.StatusRole, l level) {
 	if o.site == nil || !slices.Equal(o.route, c.Route) {
 		o.route = c.Route
 		o.site = o.siteOf(c.Route.Names(), c.Path)
@@ -77,7 +77,7 @@ func (o *overview) add(c *tree.Context, s *tree.Summary, r role, l level) {
 		current.path = current.path.Parent()
 	}
 
-	if r == roleDevice {
+	if r == model.ByDeviceState {
 		current.devices++
 	}
 	current.unreachable = cmp.Or(current.unreachable, s.Unreachable)
@@ -90,7 +90,7 @@ func (o *overview) add(c *tree.Context, s *tree.Summary, r role, l level) {
 		current.outsideMaintenance = l
 	}
 
-	isEquipment := r == roleDevice || r == roleLink
+	isEquipment := r == model.ByDeviceState || r == model.ByLinkState
 	isFailing := l == levelDown || l == levelUnknown
 	if isEquipment && isFailing && s.Unreachable == 0 {
 		o.problems = append(o.problems, problem{*c, r, l, s.State})
@@ -205,13 +205,13 @@ func (s *Service) Status(ctx context.Context, q *apiv1.StatusRequest) (*apiv1.St
 	}
 
 	coverage := s.cfg.Subjects.Coverage(v.decider, v.who)
-	v.survey(path, func(c *tree.Context, summary *tree.Summary, r role, l level) {
+	v.survey(path, func(c *tree.Context, summary *tree.Summary, r model.StatusRole, l level) {
 		if controller.Sees(v.decider, v.who, c) {
 			o.add(c, summary, r, l)
 			if summary.Unreachable == 0 && s.cfg.Mute(c) {
 				o.noteMute()
 			}
-			o.site.leftOut = o.site.leftOut || r == roleDevice && !coverage.Includes(c)
+			o.site.leftOut = o.site.leftOut || r == model.ByDeviceState && !coverage.Includes(c)
 		}
 	})
 
@@ -262,7 +262,7 @@ func (s *Service) describe(p *problem) *apiv1.StatusProblem {
 		return ""
 	}
 	since, detail := devices.VariableStateSince, devices.VariableLastError
-	if p.role != roleDevice {
+	if p.role != model.ByDeviceState {
 		since, detail = "since", "detail"
 	}
 	return &apiv1.StatusProblem{

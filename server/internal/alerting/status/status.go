@@ -50,16 +50,16 @@ type view struct {
 	*Service
 	who     access.Principal
 	decider *access.Decider
-	roles   map[*model.Schema]role
+	roles   map[*model.Schema]model.StatusRole
 }
 
 func (s *Service) viewOf(who access.Principal) *view {
-	return &view{Service: s, who: who, decider: s.cfg.Decider(), roles: map[*model.Schema]role{}}
+	return &view{Service: s, who: who, decider: s.cfg.Decider(), roles: map[*model.Schema]model.StatusRole{}}
 }
 
 // survey visits the contexts at and below path with their status. visit must check the right to see
 // them.
-func (v *view) survey(path model.Path, visit func(c *tree.Context, s *tree.Summary, r role, l level)) {
+func (v *view) survey(path model.Path, visit func(c *tree.Context, s *tree.Summary, r model.StatusRole, l level)) {
 	descend := func(at model.Path) bool { return v.decider.MayMatchBelow(v.who, at) }
 	v.cfg.Tree.Survey(path, descend, func(c *tree.Context, s *tree.Summary) {
 		if kind := c.Schema.Kind; kind == access.KindOpenAlert || kind == access.KindIncidents || access.OfIncident(kind) {
@@ -67,11 +67,11 @@ func (v *view) survey(path model.Path, visit func(c *tree.Context, s *tree.Summa
 		}
 		r, known := v.roles[c.Schema]
 		if !known {
-			r = roleOf(c.Schema)
+			r = roleOf(c.Schema, v.cfg.Subjects.Declared)
 			v.roles[c.Schema] = r
 		}
-		if r == roleLink && s.Unreachable != 0 {
-			r = roleOther // the outage already counts once, at the near end of the link that is down
+		if r == model.ByLinkState && s.Unreachable != 0 {
+			r = model.ByQuality // the outage already counts once, at the near end of the link that is down
 		}
 		visit(c, s, r, levelOf(r, s))
 	})
@@ -109,7 +109,7 @@ var (
 // partOfDevice returns the context at path if it is below a device.
 func (v *view) partOfDevice(path model.Path) (tree.Context, bool) {
 	for at := path.Parent(); !at.IsRoot(); at = at.Parent() {
-		if c, there := v.cfg.Tree.Lookup(at); there && roleOf(c.Schema) == roleDevice {
+		if c, there := v.cfg.Tree.Lookup(at); there && roleOf(c.Schema, v.cfg.Subjects.Declared) == model.ByDeviceState {
 			return v.cfg.Tree.Lookup(path)
 		}
 	}
@@ -133,14 +133,14 @@ func (s *Service) Fill(who access.Principal, entries []*apiv1.Entry) {
 		if part, is := v.partOfDevice(paths[i]); is {
 			e.AlertsLeftOut = !coverage.Includes(&part)
 		}
-		v.survey(paths[i], func(c *tree.Context, _ *tree.Summary, r role, l level) {
+		v.survey(paths[i], func(c *tree.Context, _ *tree.Summary, r model.StatusRole, l level) {
 			if l != levelOK && controller.Sees(v.decider, who, c) {
 				t.addContext(c.Path, r, l)
 			}
 			if s.cfg.Mute(c) && controller.Sees(v.decider, who, c) {
 				t.worsen(levelUnknown, c.Path)
 			}
-			if r == roleDevice && !e.GetAlertsLeftOut() && !coverage.Includes(c) {
+			if r == model.ByDeviceState && !e.GetAlertsLeftOut() && !coverage.Includes(c) {
 				e.AlertsLeftOut = controller.Sees(v.decider, who, c)
 			}
 		})

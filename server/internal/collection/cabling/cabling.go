@@ -31,7 +31,7 @@ const (
 // What the module adds to /system.
 var (
 	SystemSettings = []model.Setting{{
-		Name: settingAttachedTo, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Local: true,
+		Name: settingAttachedTo, Means: model.HoldsPaths, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Local: true,
 		Description: "Comma-separated paths of the devices that this node is plugged into. By default, it looks for its host among the LLDP neighbours, and then for its gateway.",
 	}}
 	SystemVariables = []model.Variable{{

@@ -13,9 +13,14 @@ import (
 // Module registers the folder of devices, and a kind for each driver, with a node.
 func (h *Hub) Module() controller.Module {
 	folder := &folderController{hub: h, discovery: &h.discovery}
+	schema := DevicesSchema
+	schema.Traits.Counts = func(kind string) bool {
+		declared, known := h.allKinds[kind]
+		return !known || declared.Folder == controller.DevicesPath
+	}
 	m := controller.Module{
 		Name:    "devices",
-		Kinds:   []controller.Declaration{{Schema: DevicesSchema, Kind: controller.Kind{Controller: folder, Fixed: true, Confidential: true}}},
+		Kinds:   []controller.Declaration{{Schema: schema, Kind: controller.Kind{Controller: folder, Fixed: true, Confidential: true}}},
 		Observe: h.observe,
 		Tasks: []controller.Task{
 			{Name: "devices", Run: h.Run},

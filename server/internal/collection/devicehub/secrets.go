@@ -42,18 +42,10 @@ func (h *Hub) checkSecretsRedirect(p *controller.Proposal, before devices.Settin
 // changedDestination returns a setting that the proposal changes and that determines where secrets
 // are sent, or "".
 func (h *Hub) changedDestination(p *controller.Proposal) string {
-	for _, name := range h.SecretsGoBy(p.Schema.Kind) {
+	for _, name := range h.allKinds.Declared(p.Schema.Kind).SettingsThat(model.DirectsSecrets) {
 		if changesSetting(p, name) {
 			return name
 		}
 	}
 	return ""
-}
-
-// SecretsGoBy names the settings that determine where a kind of device sends its secrets.
-func (h *Hub) SecretsGoBy(kind string) []string {
-	if confidant, ok := h.driver(kind).(devices.Confidant); ok {
-		return confidant.SecretsGoBy()
-	}
-	return nil
 }

@@ -23,15 +23,11 @@ const (
 	maxTestTime = time.Minute
 )
 
-// testable are the kinds for which one poll tells whether the settings work, and only reads. The
-// others listen, subscribe, or run programs.
-var testable = []string{"dns", "http", "modbus", "ping", "prometheus", "snmp", "sql", "tcp"}
-
 var testFunction = model.Function{
 	Name: FunctionTest, Right: model.RightConfigure,
 	Description: "Polls a device once without creating it, and fails if the poll does. It needs the rights to create that device.",
 	Parameters: []model.Field{
-		{Name: "kind", Type: model.TypeString, Description: "One of " + strings.Join(testable, ", ") + "."},
+		{Name: "kind", Type: model.TypeString, Description: "One of dns, http, modbus, ping, prometheus, snmp, sql, tcp."},
 		{Name: "hints", Type: model.TypeTable, Secret: true, Description: "The settings, as a table with the columns name and value. Secrets in it are not recorded."},
 	},
 	Results: []model.Field{
@@ -44,7 +40,7 @@ var testFunction = model.Function{
 func (k *folderController) test(ctx context.Context, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
 	h := k.hub
 	kind := devices.Argument(arguments, "kind").Text()
-	if !slices.Contains(testable, kind) || !h.kinds[kind] {
+	if testable := h.allKinds.Where(func(t *model.Traits) bool { return t.Testable }); !slices.Contains(testable, kind) {
 		return nil, &model.Error{
 			Kind: model.KindUnsupported, Detail: "only these kinds can be tested before they are created: " + strings.Join(testable, ", "),
 			Remedy: "create the device, and call its function " + devices.FunctionPollNow,

@@ -32,25 +32,32 @@ var relatedColumn = model.Column{Name: "related", Type: model.TypeBool}
 
 func rulesSetting(description string) model.Setting {
 	return model.Setting{
-		Name: SettingRules, Type: model.TypeTable, Right: model.RightAdminister, Default: model.TableValue(&model.Table{Columns: ruleColumns}),
+		Name: SettingRules, Means: model.HoldsGrants, Type: model.TypeTable, Right: model.RightAdminister, Default: model.TableValue(&model.Table{Columns: ruleColumns}),
 		Description: description + " The first rule whose pattern matches a path decides.",
 	}
 }
 
+// NotUndone is why an undo leaves the kinds that decide who has access.
+const NotUndone = "changes to users, roles, tokens and sign-in are not undone"
+
 var UserSchema = model.Schema{
 	Kind: controller.KindUser, Description: "A user who can log in to this node. The name is the last segment of the path.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing,
+		Tenants: model.Refused, Displays: model.ShowsState, Undo: NotUndone,
+	},
 	Form: userForm,
 	Settings: append([]model.Setting{
 		{Name: SettingPassword, Type: model.TypeString, Secret: true, Right: model.RightAdminister,
 			Description: "10 to 256 bytes, stored only as an argon2id hash. If unset, the user cannot log in with a password."},
-		{Name: SettingEnabled, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
+		{Name: SettingEnabled, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
 			Description: "If false, the user's sessions end, logins are refused and API tokens are suspended."},
-		{Name: SettingRoles, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister,
+		{Name: SettingRoles, Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister,
 			Description: "Role names, separated by commas. Their rules apply after the user's own, in this order."},
 		userRateSetting(),
 		rulesSetting("The user's access rules: a pattern and a right (none, view, operate, configure, administer)."),
 	}, append(contact.Settings(), model.Setting{
-		Name: SettingTunnels, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Local: true,
+		Name: SettingTunnels, Means: model.Risk, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Local: true,
 		Description: "Whether the user may open tunnels to the devices that they can configure. Only this node's administrators of /** can grant it.",
 	})...),
 	Functions: []model.Function{{
@@ -73,32 +80,45 @@ var UserSchema = model.Schema{
 
 var roleSchema = model.Schema{
 	Kind: controller.KindRole, Description: "A set of access rules that users can share. The name is the last segment of the path.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing,
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: NotUndone,
+	},
 	Settings: []model.Setting{rulesSetting("The role's access rules: a pattern and a right.")},
 }
 
 var foreignSchema = model.Schema{
 	Kind: controller.KindForeign, Description: "Restricts a user of another node. The rules never give more than that node was granted.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing,
+		Tenants: model.Refused, Displays: model.ShowsState, Undo: NotUndone,
+	},
 	Settings: []model.Setting{
-		{Name: SettingPerson, Type: model.TypeString, Right: model.RightAdminister, Description: "The user and their node, such as alice@hq."},
+		{Name: SettingPerson, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "The user and their node, such as alice@hq."},
 		rulesSetting("The most that the user may do here: a pattern and a right."),
 	},
 }
 
 var tokenSchema = model.Schema{
 	Kind: controller.KindToken, Description: "An API token of the user above it. Remove it to revoke the token.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing,
+		Tenants: model.Refused, Displays: model.ShowsState, Undo: NotUndone,
+		Quoting: []string{"used"}, // it tells when its holder is active
+	},
 	Form: tokenForm,
 	Settings: []model.Setting{
 		{Name: settingHash, Type: model.TypeBytes, Secret: true, Description: "SHA-256 of the token."},
-		{Name: settingExpires, Type: model.TypeTime, Description: "When the token expires."},
-		{Name: settingScoped, Type: model.TypeBool, Default: model.Bool(false), Description: "Whether scope restricts the token."},
-		{Name: settingScope, Type: model.TypeTable, Default: model.TableValue(&model.Table{Columns: ruleColumns}),
+		{Name: settingExpires, Means: model.Plain, Type: model.TypeTime, Description: "When the token expires."},
+		{Name: settingScoped, Means: model.Safeguard, Type: model.TypeBool, Default: model.Bool(false), Description: "Whether scope restricts the token."},
+		{Name: settingScope, Means: model.HoldsGrants, Type: model.TypeTable, Default: model.TableValue(&model.Table{Columns: ruleColumns}),
 			Description: "Access rules of the token. An action must be allowed by both these and the user's rules."},
-		{Name: SettingFrom, Type: model.TypeString, Default: model.String(""), Description: "Networks that the token may be used from. Empty allows any."},
-		{Name: settingLogin, Type: model.TypeString, Description: "Of a device login: the user name that MQTT devices send."},
-		{Name: settingBroker, Type: model.TypeString, Description: "Of a device login: the ID of the only broker that accepts it."},
+		{Name: SettingFrom, Means: model.Plain, Type: model.TypeString, Default: model.String(""), Description: "Networks that the token may be used from. Empty allows any."},
+		{Name: settingLogin, Means: model.Plain, Type: model.TypeString, Description: "Of a device login: the user name that MQTT devices send."},
+		{Name: settingBroker, Means: model.Plain, Type: model.TypeString, Description: "Of a device login: the ID of the only broker that accepts it."},
 		{Name: SettingPassword, Type: model.TypeString, Secret: true, Description: "Of a device login: the argon2id hash of its password."},
-		{Name: settingLifetime, Type: model.TypeDuration, Description: "How long the token was issued for."},
-		{Name: SettingTunnels, Type: model.TypeBool, Description: "Whether the token may open tunnels, while its user may."},
+		{Name: settingLifetime, Means: model.Plain, Type: model.TypeDuration, Description: "How long the token was issued for."},
+		{Name: SettingTunnels, Means: model.Risk, Type: model.TypeBool, Description: "Whether the token may open tunnels, while its user may."},
 	},
 	Variables: []model.Variable{
 		{Name: variableUsed, Type: model.TypeTime, Description: "When the token was last used, updated every few seconds."},

@@ -37,11 +37,11 @@ const (
 // LimitSettings returns the rate limit settings of /system.
 func LimitSettings() []model.Setting {
 	return []model.Setting{
-		{Name: SettingAPIRate, Type: model.TypeInt64, Unit: "1/s", Right: model.RightAdminister, Default: model.Int64(defaultAPIRate),
+		{Name: SettingAPIRate, Means: model.Plain, Type: model.TypeInt64, Unit: "1/s", Right: model.RightAdminister, Default: model.Int64(defaultAPIRate),
 			Description: "Sustained API requests per second allowed for each session and token. 0 means no limit."},
-		{Name: SettingAPIBurst, Type: model.TypeInt64, Right: model.RightAdminister, Default: model.Int64(defaultAPIBurst),
+		{Name: SettingAPIBurst, Means: model.Plain, Type: model.TypeInt64, Right: model.RightAdminister, Default: model.Int64(defaultAPIBurst),
 			Description: "API requests that an idle session or token may make in one burst."},
-		{Name: SettingAPIStreams, Type: model.TypeInt64, Right: model.RightAdminister, Default: model.Int64(defaultAPIStreams),
+		{Name: SettingAPIStreams, Means: model.Plain, Type: model.TypeInt64, Right: model.RightAdminister, Default: model.Int64(defaultAPIStreams),
 			Description: "Open streams (watch, follow, export) allowed for each session and token. With 0, only the node's overall limit applies."},
 	}
 }
@@ -49,7 +49,7 @@ func LimitSettings() []model.Setting {
 // userRateSetting returns a user's api_rate setting.
 func userRateSetting() model.Setting {
 	return model.Setting{
-		Name: SettingAPIRate, Type: model.TypeInt64, Unit: "1/s", Right: model.RightAdminister, Default: model.Int64(0),
+		Name: SettingAPIRate, Means: model.Plain, Type: model.TypeInt64, Unit: "1/s", Right: model.RightAdminister, Default: model.Int64(0),
 		Description: "API requests per second allowed for each of the user's sessions and tokens, with bursts of twice that. 0 uses the node's limit.",
 	}
 }

@@ -12,7 +12,7 @@ const settingRequireTOTP = "require_totp"
 
 // SignInSettings are the sign-in settings of /system.
 var SignInSettings = []model.Setting{{
-	Name: settingRequireTOTP, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Local: true,
+	Name: settingRequireTOTP, Means: model.Safeguard, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Local: true,
 	Description: "Whether users who sign in with a password can do nothing but set up TOTP until they have it.",
 }}
 

@@ -2,6 +2,8 @@ package controller
 
 import (
 	"context"
+	"maps"
+	"slices"
 
 	"banyan/access"
 	"banyan/model"
@@ -138,8 +140,35 @@ type Kind struct {
 // Kinds holds the kinds that this node can own, by name. It does not change once the node runs.
 type Kinds map[string]Kind
 
-// Add encodes the schema and registers the kind.
+// Declared implements model.Declarations.
+func (k Kinds) Declared(kind string) *model.Schema {
+	if schema := k[kind].Schema; schema != nil {
+		return schema
+	}
+	return model.Undeclared(kind)
+}
+
+// Where returns the sorted names of the kinds whose traits meet a condition.
+func (k Kinds) Where(holds func(*model.Traits) bool) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(k)), func(kind string) bool { return !holds(&k.Declared(kind).Traits) })
+}
+
+// IsAddressFolder reports whether a kind that holds addresses lives in a folder of this name.
+func (k Kinds) IsAddressFolder(name string) bool {
+	for _, kind := range k {
+		if name != "" && kind.Folder.Base() == name && kind.Schema.Traits.HoldsAddresses() {
+			return true
+		}
+	}
+	return false
+}
+
+// Add encodes the schema and registers the kind. It fails if the schema leaves a trait or the meaning
+// of a setting undecided.
 func (k Kinds) Add(schema model.Schema, kind Kind) error {
+	if err := schema.CheckTraits(); err != nil {
+		return err
+	}
 	encoded, err := proto.NewSchema(schema)
 	if err != nil {
 		return err

@@ -89,7 +89,10 @@ func (Folders) Check(_ context.Context, p *Proposal) error {
 }
 
 // FolderSchema is the schema of a plain folder.
-var FolderSchema = model.Schema{Kind: KindFolder, Description: "A folder for other contexts."}
+var FolderSchema = model.Schema{
+	Kind: KindFolder, Description: "A folder for other contexts.",
+	Traits: model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed},
+}
 
 // SettingHosts lists the host names in the API's certificate.
 const SettingHosts = "api_hosts"

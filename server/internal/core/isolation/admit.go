@@ -2,7 +2,6 @@ package isolation
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"banyan/access"
@@ -12,15 +11,10 @@ import (
 	"banyan/tree"
 )
 
-// Kinds are the only kinds that can be created below a tenant. A kind may be added if it reads and
+// Admitted reports whether a kind can be created below a tenant. A kind may allow that if it reads and
 // acts only with its caller's or author's rights, connects only through package egress, and neither
 // listens nor touches the host. The tests of package server check this for each kind.
-var Kinds = []string{
-	"dns", "http", "modbus", "mqtt", "ping", "plant", "prometheus", "simulator", "snmp", "sql", "tcp", "zabbix",
-	"alert", "check-override", "maintenance", "route", "alertmanager", "email", "webhook",
-	"table", "alert-report", "availability-report", "consumption-report", "query-report", "meter-change", "meter-type", "logo",
-	"dashboard", "site-plan", "folder", "prometheus-targets", KindProbe, KindStatusPage, KindStatusNotice,
-}
+func Admitted(t *model.Traits) bool { return t.Tenants == model.Allowed }
 
 const (
 	// maxSimulated bounds the points of a tenant's simulator, and its updates a second.
@@ -33,7 +27,7 @@ const (
 
 // Admit refuses a creation or a change that is not allowed below a tenant, regardless of the
 // caller.
-func Admit(p *controller.Proposal) error {
+func Admit(p *controller.Proposal, kinds controller.Kinds) error {
 	tenant, inside := Above(p.Tree, p.Path)
 	if !inside {
 		return admitOutside(p)
@@ -44,9 +38,9 @@ func Admit(p *controller.Proposal) error {
 		if err := Elsewhere(&tenant); err != nil && !staysInFront {
 			return err
 		}
-		if !slices.Contains(Kinds, p.Schema.Kind) {
+		if !Admitted(&kinds.Declared(p.Schema.Kind).Traits) {
 			return &model.Error{
-				Kind: model.KindDenied, Detail: "a tenant cannot have contexts of the kind " + p.Schema.Kind, Remedy: "use one of " + strings.Join(Kinds, ", "),
+				Kind: model.KindDenied, Detail: "a tenant cannot have contexts of the kind " + p.Schema.Kind, Remedy: "use one of " + strings.Join(kinds.Where(Admitted), ", "),
 			}
 		}
 	}

@@ -23,7 +23,7 @@ var pathCondition = regexp.MustCompile(`\bpath\s*(?:==|\.below\()\s*["']([^"']+)
 // below any of them.
 func Dangling(in controller.View, condition string) (path string) {
 	for _, match := range pathCondition.FindAllStringSubmatch(condition, -1) {
-		pattern, err := model.ParsePattern(covering.widen(match[1], ""))
+		pattern, err := model.ParsePattern(Form{belowAll: true}.widen(match[1], ""))
 		if err != nil || Exists(in, pattern) {
 			return ""
 		}

@@ -73,7 +73,7 @@ func (f Form) covers(item string, root model.Path, rest, variable string) bool {
 // when no wildcard is left and the setting treats plain paths as subtrees, as a route does.
 func (m *Move) selectsMore(form Form, rest string) bool {
 	named, err := model.ParsePath(m.From.String() + rest)
-	if err != nil || form.below != belowPaths {
+	if err != nil || !form.belowPaths {
 		return false
 	}
 	return slices.ContainsFunc(m.Contexts, func(path model.Path) bool { return path != named && named.Contains(path) })

@@ -34,14 +34,13 @@ func TestListsAreExtended(t *testing.T) {
 		{"export:paths", "/sites/**", "", "/sites/**"},
 		{"user:rules", "/sites/**", "", "/sites/**"},
 	} {
-		kind, name, _ := strings.Cut(c.setting, ":")
 		m := kiel()
-		if e := m.Edit(Forms[kind][name], model.String(c.text)); e.Value.Text() != c.text {
+		if e := m.Edit(formOf(t, c.setting), model.String(c.text)); e.Value.Text() != c.text {
 			t.Errorf("%s %s: an ordinary move makes it %s", c.setting, c.text, e.Value.Text())
 		}
 
 		m.Extends = true
-		e := m.Edit(Forms[kind][name], model.String(c.text))
+		e := m.Edit(formOf(t, c.setting), model.String(c.text))
 		want := strings.TrimSuffix(c.text+", "+c.added, ", ")
 		if e.Value.Text() != want || e.Lost != c.lost {
 			t.Errorf("%s %s becomes %+v, want %s and the loss of %q", c.setting, c.text, e, want, c.lost)

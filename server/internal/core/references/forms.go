@@ -18,81 +18,19 @@ type Form struct {
 	code bool
 	// list means a comma-separated list of patterns, which can be extended without granting a
 	// right.
-	list  bool
-	below reach
+	list bool
+	// belowPaths means that a path without a wildcard also selects everything below it, and belowAll
+	// that every pattern does.
+	belowPaths, belowAll bool
 }
 
-// reach says which patterns of a setting also select everything below their matches.
-type reach uint8
-
-const (
-	belowNone  reach = iota // no pattern does
-	belowPaths              // plain paths do, but not patterns with a wildcard
-	belowAll                // all patterns do
-)
-
-var (
-	patterns = Form{}
-	subtrees = Form{below: belowPaths}
-	covering = Form{below: belowAll}
-	code     = Form{code: true, below: belowPaths}
-	grants   = Form{Grants: true}
-
-	patternList  = Form{list: true}
-	subtreeList  = Form{list: true, below: belowPaths}
-	coveringList = Form{list: true, below: belowAll}
-)
-
-var (
-	report = map[string]Form{"paths": patternList}
-	sink   = map[string]Form{"path": subtrees, "where": code, "paths": patternList}
-	rules  = map[string]Form{"rules": grants}
-)
-
-// Forms lists the settings whose text holds paths of the node's own tree, by kind and name. Those of
-// the type ref need no entry, and neither do those that name only channels, queues or logos, which
-// cannot move.
-var Forms = map[string]map[string]Form{
-	"alert": {
-		"watch": patternList, "except": patternList, "when": code, "clear": code, "query": code, "on_raise": patterns, "on_clear": patterns, "on_escalate": patterns,
-	},
-	"maintenance":         {"paths": coveringList},
-	"accepted-hole":       {"paths": covering},
-	"desk":                {"paths": subtreeList},
-	"route":               {"paths": subtreeList, "definitions": subtreeList},
-	"incident-policy":     {"paths": subtreeList, "definitions": subtreeList},
-	"procedure":           {"steps": patterns},
-	"rule":                {"when": code, "then": code, "unless": code},
-	"processor":           {"when": code, "contexts": patternList},
-	"search":              {"path": subtrees, "where": code},
-	"dashboard":           {"widgets": code, "variables": code},
-	"display":             {"paths": covering, "playlist": subtrees},
-	"status-page":         {"services": patterns},
-	"model":               {"formulas": code, "records": code},
-	"task":                {"script": code, "on_event": code, "on_alert": patternList, "on_alert_clear": patternList},
-	"history-policy":      {"paths": patterns},
-	"history-unit":        {"paths": patterns},
-	"history-copy":        {"paths": patternList},
-	"remote-write":        {"paths": patternList},
-	"fleet-assignment":    {"sites": patternList},
-	"node":                {"attached_to": patterns},
-	"table":               {"paths": patterns, "where": code},
-	"alert-report":        report,
-	"availability-report": report,
-	"consumption-report":  report,
-	"query-report":        {"query": code},
-	"meter-type":          report,
-	"meter-change":        {"meter": {MustExist: true}},
-	"kafka-sink":          sink,
-	"nats-sink":           sink,
-	"parquet-sink":        sink,
-	"postgres-sink":       sink,
-
-	"user":         rules,
-	"role":         rules,
-	"foreign-user": rules,
-	"token":        {"scope": grants},
-	"export":       {"paths": grants, "root": grants},
+// FormOf returns the form of a setting of a declared kind, and whether its text holds paths.
+func FormOf(kind *model.Schema, setting string) (Form, bool) {
+	m := kind.Declared(setting).Means
+	return Form{
+		Grants: m.Has(model.HoldsGrants), MustExist: m.Has(model.HoldsExistingPath), code: m.Has(model.HoldsCode), list: m.Has(model.HoldsPathList),
+		belowPaths: m.Has(model.HoldsSubtrees), belowAll: m.Has(model.CoversSubtrees),
+	}, m.Has(model.HoldsPaths)
 }
 
 // begins reports whether a path can begin after this text. In code it follows a quote, or a
@@ -151,7 +89,7 @@ func (f Form) selectors(text string) (found []selector) {
 func (f Form) widen(written, after string) string {
 	namesVariable := strings.HasPrefix(after, ":")
 	plain := !strings.Contains(written, "*")
-	below := f.below == belowAll || f.below == belowPaths && plain
+	below := f.belowAll || f.belowPaths && plain
 	if below && !namesVariable {
 		return strings.TrimSuffix(written, "/") + "/**"
 	}

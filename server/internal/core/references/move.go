@@ -87,7 +87,7 @@ func (m *Move) Selecting(form Form, text string) string {
 }
 
 // Rewrite replaces the old path wherever it stands by itself or in quotes.
-func (m *Move) Rewrite(text string) string { return m.rewrite(patterns, text, &Edit{}) }
+func (m *Move) Rewrite(text string) string { return m.rewrite(Form{}, text, &Edit{}) }
 
 // mapText changes a string, or the patterns of a table of access rules.
 func (m *Move) mapText(value model.Value, change func(string) string) model.Value {

@@ -2,11 +2,34 @@ package references
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"banyan/model"
 )
+
+// formOf returns the form of a setting with the meaning that its kind declares.
+func formOf(t *testing.T, setting string) Form {
+	t.Helper()
+	for means, settings := range map[model.Meaning]string{
+		model.HoldsPaths:                           "alert:on_raise",
+		model.HoldsPathList:                        "alert:watch history-copy:paths fleet-assignment:sites",
+		model.HoldsSubtrees:                        "display:playlist kafka-sink:path",
+		model.HoldsSubtrees | model.HoldsPathList:  "route:paths route:definitions",
+		model.CoversSubtrees:                       "display:paths",
+		model.CoversSubtrees | model.HoldsPathList: "maintenance:paths",
+		model.HoldsCode:                            "alert:query dashboard:variables dashboard:widgets model:formulas rule:when task:script",
+		model.HoldsGrants:                          "export:paths user:rules",
+	} {
+		if slices.Contains(strings.Fields(settings), setting) {
+			form, _ := FormOf(&model.Schema{Settings: []model.Setting{{Name: setting, Means: means}}}, setting)
+			return form
+		}
+	}
+	t.Fatalf("the test does not know what %s means", setting)
+	return Form{}
+}
 
 func kiel() *Move {
 	return &Move{
@@ -46,8 +69,7 @@ func TestEdit(t *testing.T) {
 		{"task:script", `get("/sites/kiel" + str(n))`, same, "unclear /sites/kiel"},
 		{"task:script", `get("/sites/kiel/" + name)`, `get("/north/kiel/" + name)`, ""},
 	} {
-		kind, name, _ := strings.Cut(c.setting, ":")
-		e := kiel().Edit(Forms[kind][name], model.String(c.text))
+		e := kiel().Edit(formOf(t, c.setting), model.String(c.text))
 
 		var notes []string
 		for _, text := range e.Unclear {
@@ -72,7 +94,7 @@ func TestEdit(t *testing.T) {
 func TestPathThatWouldBeTooLongIsNamed(t *testing.T) {
 	m := kiel()
 	m.To = model.MustPath(strings.Repeat("/a", model.MaxPathDepth))
-	if e := m.Edit(subtrees, model.String("/sites/kiel/devices")); len(e.Replaced) > 0 || len(e.Unclear) != 1 {
+	if e := m.Edit(formOf(t, "kafka-sink:path"), model.String("/sites/kiel/devices")); len(e.Replaced) > 0 || len(e.Unclear) != 1 {
 		t.Errorf("%+v", e)
 	}
 }
@@ -93,7 +115,7 @@ func TestLongReportSaysWhatItLeavesOut(t *testing.T) {
 func FuzzEdit(f *testing.F) {
 	f.Add(`up{path=~"/sites/kiel/.*"} + "/sites/kiel"`)
 	f.Fuzz(func(t *testing.T, text string) {
-		for _, form := range []Form{patterns, code} {
+		for _, form := range []Form{{}, {code: true, belowPaths: true}} {
 			if e := kiel().Edit(form, model.String(text)); len(e.Replaced) == 0 && e.Value.Text() != text {
 				t.Errorf("%q becomes %q without a word", text, e.Value.Text())
 			}
@@ -107,7 +129,7 @@ func TestRuleCoversBothPathsWhileTheOldOneLingers(t *testing.T) {
 		Rows:    [][]model.Value{{model.String("/a/**")}, {model.String("/**")}},
 	}
 	m := Move{From: model.MustPath("/a"), To: model.MustPath("/b"), Lingers: true}
-	rows := m.Edit(grants, model.TableValue(rules)).Value.Table().Rows
+	rows := m.Edit(formOf(t, "user:rules"), model.TableValue(rules)).Value.Table().Rows
 	if len(rows) != 3 || rows[0][0].Text() != "/a/**" || rows[1][0].Text() != "/b/**" {
 		t.Errorf("the rules are %v", rows)
 	}

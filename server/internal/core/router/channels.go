@@ -16,7 +16,7 @@ const channelsFolder = "channels"
 
 // custodyOf returns who a channel belongs to, from the view of a caller who came over a link.
 func (r *Router) custodyOf(who access.Principal, e *access.Entity) access.Custody {
-	if who.Link == "" || !access.IsRemoteChannel(e.Kind) {
+	if who.Link == "" || !r.Kinds.Declared(e.Kind).Traits.OverLinks {
 		return 0
 	}
 
@@ -38,7 +38,7 @@ func (r *Router) custodyOf(who access.Principal, e *access.Entity) access.Custod
 // checked. An export without secrets hides some of those, which would otherwise be refused as
 // unknown.
 func (r *Router) mayCreateChannel(who access.Principal, q *Request) error {
-	if who.Link == "" || !access.IsRemoteChannel(q.Kind) {
+	if who.Link == "" || !r.Kinds.Declared(q.Kind).Traits.OverLinks {
 		return nil
 	}
 	need := isolation.Need(r.tree, who, q.Path, model.RightAdminister)
@@ -55,7 +55,7 @@ func (r *Router) explainChannelRefusal(who access.Principal, q *Request, err err
 		return err
 	}
 	edit := edits[max(refusal.Edit, 1)-1]
-	if edit.Op != controller.OpCreate || !access.IsRemoteChannel(edit.Kind) {
+	if edit.Op != controller.OpCreate || !r.Kinds.Declared(edit.Kind).Traits.OverLinks {
 		return err
 	}
 

@@ -81,7 +81,7 @@ func (r *Router) proposeCreate(ctx context.Context, who access.Principal, q *Req
 	p := r.proposal(who, controller.OpCreate, q.Path)
 	p.Schema = kind.Schema
 	p.Settings = slices.Clone(q.Arguments)
-	if err := isolation.Admit(p); err != nil {
+	if err := isolation.Admit(p, r.Kinds); err != nil {
 		return nil, err
 	}
 	if q.edit == nil || len(q.edit.StandIns) == 0 {

@@ -23,7 +23,7 @@ func (r *Router) LeftBehind(ctx context.Context, who access.Principal, moved *re
 // the tier above would silently stop paging.
 func (f *rewriter) noteBehind(c *tree.Context, n *references.Note) {
 	isLoss := n.Outcome == references.Deselected || n.Outcome == references.NotRewritten || n.Outcome == references.NeedsRights
-	isAccessRule := references.Forms[c.Schema.Kind][n.Setting].Grants && c.Schema.Kind != controller.KindExport
+	isAccessRule := f.declared(c).Declared(n.Setting).Means.Has(model.HoldsGrants) && c.Schema.Kind != controller.KindExport
 	if isLoss && !isAccessRule {
 		f.leaveBehind(c)
 	}
@@ -65,13 +65,13 @@ func (f *rewriter) compareVisibility(c *tree.Context, author access.Principal) b
 
 // covers reports whether a definition selects something that moves, by a pattern or by having none.
 func (f *rewriter) covers(c *tree.Context) bool {
-	for name, form := range references.Forms[c.Schema.Kind] {
-		if f.moved.Selecting(form, c.SettingNamed(name).Text()) != "" {
+	for _, s := range c.Schema.Settings {
+		if form, holdsPaths := references.FormOf(f.declared(c), s.Name); holdsPaths && f.moved.Selecting(form, c.SettingNamed(s.Name).Text()) != "" {
 			return true
 		}
 	}
 	namesNoPaths := c.SettingNamed("watch").Text() == "" && c.SettingNamed("paths").Text() == ""
-	return namesNoPaths && slices.Contains(alertingKinds, c.Schema.Kind)
+	return namesNoPaths && f.declared(c).Traits.Alerting
 }
 
 func (f *rewriter) noteAuthor(c *tree.Context, author access.Principal, path model.Path, before, after model.Right) {

@@ -3,7 +3,6 @@ package router
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"banyan/model"
 	"banyan/server/internal/core/references"
@@ -13,14 +12,11 @@ import (
 // eventLeftBehind is the name of the entry in the alert log.
 const eventLeftBehind = "left_behind"
 
-// alertingKinds are the kinds involved in getting from a fault to a notified user.
-var alertingKinds = []string{"alert", "rule", "route", "incident-policy", "desk"}
-
 // noteHidden handles a report line about a context that is hidden from the caller. If the line says
 // that the moved contexts are no longer watched or routed, it is saved for announceLosses.
 func (f *rewriter) noteHidden(c *tree.Context, n references.Note) {
 	isLoss := n.Outcome == references.NotRewritten || n.Outcome == references.Deselected
-	if _, noted := f.losses[c.ID]; isLoss && !noted && slices.Contains(alertingKinds, c.Schema.Kind) {
+	if _, noted := f.losses[c.ID]; isLoss && !noted && f.declared(c).Traits.Alerting {
 		n.Path = c.Path
 		f.losses[c.ID] = n
 	}

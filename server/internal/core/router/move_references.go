@@ -126,7 +126,7 @@ func (b *batch) rewriteReferences(ctx context.Context) *rewriter {
 	mounts := controller.MountPoints(b.base.tree)
 	var own []tree.Context
 	b.base.tree.Walk(model.Root, func(path model.Path) bool { return path.IsRoot() || !mounts[path] }, func(c *tree.Context) bool {
-		if controller.Own(c) && (references.Forms[c.Schema.Kind] != nil || slices.ContainsFunc(c.Settings, b.refersToMoved)) {
+		if controller.Own(c) && (f.declared(c).Means(model.HoldsPaths) || slices.ContainsFunc(c.Settings, b.refersToMoved)) {
 			own = append(own, *c)
 		}
 		return true
@@ -144,6 +144,10 @@ func (b *batch) rewriteReferences(ctx context.Context) *rewriter {
 	return f
 }
 
+func (f *rewriter) declared(c *tree.Context) *model.Schema {
+	return f.router.Kinds.Declared(c.Schema.Kind)
+}
+
 func (b *batch) refersToMoved(value model.Value) bool {
 	target, inside := value.Ref()
 	return inside && b.moved.From.Contains(target.Path)
@@ -158,7 +162,7 @@ func (f *rewriter) examine(ctx context.Context, c *tree.Context) {
 		if f.refersToMoved(value) {
 			refs = append(refs, f.rewriteRef(c, name, value))
 		}
-		form, holdsPaths := references.Forms[c.Schema.Kind][name]
+		form, holdsPaths := references.FormOf(f.declared(c), name)
 		if !holdsPaths {
 			continue
 		}
@@ -217,7 +221,7 @@ func (f *rewriter) mayRewrite(c *tree.Context, name string, form references.Form
 // validate has a context's controller check new settings. A definition is not checked, because its
 // controller would make the caller its author, and so give it the caller's rights.
 func (f *rewriter) validate(ctx context.Context, c *tree.Context, settings []model.Argument) ([]model.Argument, error) {
-	mustExist := slices.ContainsFunc(settings, func(a model.Argument) bool { return references.Forms[c.Schema.Kind][a.Name].MustExist })
+	mustExist := slices.ContainsFunc(settings, func(a model.Argument) bool { return f.declared(c).Declared(a.Name).Means.Has(model.HoldsExistingPath) })
 	if len(settings) == 0 || runas.Has(c.Schema) || mustExist {
 		return settings, nil
 	}

@@ -91,7 +91,7 @@ func (r *Router) proposeSet(ctx context.Context, who access.Principal, c *tree.C
 	p.At = c
 	p.Schema = c.Schema
 	p.Settings = slices.Clone(settings)
-	if err := isolation.Admit(p); err != nil {
+	if err := isolation.Admit(p, r.Kinds); err != nil {
 		return nil, err
 	}
 	if kind, unknown := r.kindOf(c); unknown == nil {

@@ -19,7 +19,8 @@ import (
 // reading a context's subject never calls the tree, so that is safe in a walk. A nil Index knows no
 // subjects.
 type Index struct {
-	tree *tree.Tree // only for transitions; nil until Attach
+	kinds Kinds
+	tree  *tree.Tree // only for transitions; nil until Attach
 
 	mu      sync.RWMutex // guards the rest
 	entries map[model.Path]*entry
@@ -33,9 +34,8 @@ type Index struct {
 }
 
 var (
-	_ access.Subjects  = (*Index)(nil)
-	_ access.PartIndex = (*Index)(nil)
-	_ tree.Observer    = (*Index)(nil)
+	_ access.Subjects = (*Index)(nil)
+	_ tree.Observer   = (*Index)(nil)
 )
 
 // entry is the subject of one context, with the node that owns it.
@@ -55,9 +55,16 @@ type mount struct {
 
 const kindMount = "mount"
 
+// Kinds are those that the node declares. They are complete before the tree is loaded.
+type Kinds interface {
+	Declared(kind string) *model.Schema
+	IsAddressFolder(name string) bool
+}
+
 // New makes an empty index.
-func New() *Index {
+func New(kinds Kinds) *Index {
 	return &Index{
+		kinds:   kinds,
 		entries: map[model.Path]*entry{}, mounts: map[model.Path]mount{}, points: map[model.Path]int{}, deviceDown: map[model.Path]*entry{},
 		central: map[model.Path]map[model.Path]*entry{}, partless: map[model.Path]bool{}, addressed: map[model.Path]bool{},
 	}
@@ -65,6 +72,14 @@ func New() *Index {
 
 // Attach gives the index the tree that it observes, before either is used.
 func (x *Index) Attach(t *tree.Tree) { x.tree = t }
+
+// Declared is a model.Declarations.
+func (x *Index) Declared(kind string) *model.Schema {
+	if x == nil {
+		return model.Undeclared(kind)
+	}
+	return x.kinds.Declared(kind)
+}
 
 // Of returns the subject of the context at path, or nil.
 func (x *Index) Of(path model.Path) *access.Subject {
@@ -114,7 +129,8 @@ func (x *Index) Windows() (paths []model.Path) {
 
 // Observes reports whether the index needs the contexts of a kind.
 func (x *Index) Observes(kind string) bool {
-	return access.HasSubject(kind) || access.MayLackParts(kind) || access.HoldsAddresses(kind) || kind == kindMount
+	traits := &x.Declared(kind).Traits
+	return access.HasSubject(kind) || traits.OptionalParts || traits.HoldsAddresses() || kind == kindMount
 }
 
 // Put records a context that was created or changed.
@@ -126,12 +142,14 @@ func (x *Index) Put(c tree.Context) {
 		x.putMount(&c)
 		return
 	}
-	if access.HoldsAddresses(c.Schema.Kind) {
+	declared := x.Declared(c.Schema.Kind)
+	if declared.Traits.HoldsAddresses() {
 		x.addressed[c.Path] = true
-		return
 	}
-	if access.MayLackParts(c.Schema.Kind) {
-		x.partless[c.Path] = !access.HasSummaries(c.Schema)
+	if declared.Traits.OptionalParts {
+		x.partless[c.Path] = !declared.HasSummaries(c.Schema)
+	}
+	if !access.HasSubject(c.Schema.Kind) {
 		return
 	}
 

@@ -16,9 +16,9 @@ const (
 
 // MountSettings declares them.
 var MountSettings = []model.Setting{
-	{Name: SettingSiteTags, Type: model.TypeString, Right: model.RightAdminister,
+	{Name: SettingSiteTags, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister,
 		Description: "Tags that this node gives the site, one KEY=VALUE per line. They override the tags of the site's /system."},
-	{Name: SettingIgnoreTags, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
+	{Name: SettingIgnoreTags, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
 		Description: "Whether all fleet assignments ignore the tags that the site gives itself. Those tags never select an assignment that has secrets."},
 }
 

@@ -58,36 +58,42 @@ const (
 // ruleSettings require the administer right, except for enabled: a rule sees all of the node's
 // events, and its findings reveal them to anyone who may view the rule.
 var ruleSettings = []model.Setting{
-	{Name: auth.SettingEnabled, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "Whether the rule is active. Disabling it discards its state."},
-	{Name: SettingWhen, Type: model.TypeString, Right: model.RightAdminister, Description: "CEL condition that selects the events to count, such as name == \"message\" && severity >= warning."},
-	{Name: SettingPattern, Type: model.TypeString, Right: model.RightAdminister,
+	{Name: auth.SettingEnabled, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "Whether the rule is active. Disabling it discards its state."},
+	{Name: SettingWhen, Means: model.HoldsCode, Type: model.TypeString, Right: model.RightAdminister, Description: "CEL condition that selects the events to count, such as name == \"message\" && severity >= warning."},
+	{Name: SettingPattern, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister,
 		Description: "Regular expression that the message must also match. Its named groups, such as (?P<user>\\w+), can be used in `by` and `distinct`."},
-	{Name: settingBy, Type: model.TypeString, Right: model.RightAdminister,
+	{Name: settingBy, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister,
 		Description: "What to group events by: source, name, path, node, groups of the pattern or field names, separated by commas. Empty means one group."},
-	{Name: SettingCount, Type: model.TypeInt64, Default: model.Int64(1), Right: model.RightAdminister, Description: "Number of events needed within the window, 1 to 10000."},
-	{Name: settingDistinct, Type: model.TypeString, Right: model.RightAdminister, Description: "Count distinct values of this attribute (as in `by`) instead of events. `count` can then be at most 256."},
-	{Name: settingWindow, Type: model.TypeDuration, Default: model.Duration(time.Minute), Right: model.RightAdminister,
+	{Name: SettingCount, Means: model.Plain, Type: model.TypeInt64, Default: model.Int64(1), Right: model.RightAdminister, Description: "Number of events needed within the window, 1 to 10000."},
+	{Name: settingDistinct, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "Count distinct values of this attribute (as in `by`) instead of events. `count` can then be at most 256."},
+	{Name: settingWindow, Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(time.Minute), Right: model.RightAdminister,
 		Description: "Time window, 1s to 744h. A finding ends after this long without a matching event."},
-	{Name: settingThen, Type: model.TypeString, Right: model.RightAdminister, Description: "Condition of an event that must follow within the window, in the same group."},
-	{Name: settingUnless, Type: model.TypeString, Right: model.RightAdminister, Description: "Condition of an expected event. The rule fires if none follows within the window, in the same group."},
-	{Name: settingUsual, Type: model.TypeFloat64, Default: model.Float64(0), Right: model.RightAdminister,
+	{Name: settingThen, Means: model.HoldsCode, Type: model.TypeString, Right: model.RightAdminister, Description: "Condition of an event that must follow within the window, in the same group."},
+	{Name: settingUnless, Means: model.HoldsCode, Type: model.TypeString, Right: model.RightAdminister, Description: "Condition of an expected event. The rule fires if none follows within the window, in the same group."},
+	{Name: settingUsual, Means: model.Plain, Type: model.TypeFloat64, Default: model.Float64(0), Right: model.RightAdminister,
 		Description: "Fire when a window has this many times the usual number of events, and at least `count`. The usual number is learned over 5 to 24 windows. 0 turns this off."},
-	{Name: search.SettingSeverity, Type: model.TypeString, Default: model.String(model.SeverityWarning.String()), Right: model.RightAdminister,
+	{Name: search.SettingSeverity, Means: model.Plain, Type: model.TypeString, Default: model.String(model.SeverityWarning.String()), Right: model.RightAdminister,
 		Description: "Severity of the findings: debug, info, notice, warning, error, critical."},
-	{Name: settingMessage, Type: model.TypeString, Right: model.RightAdminister, Description: "Message of the findings. It can use the placeholders {count}, {window} and the names in `by`."},
-	{Name: search.SettingLog, Type: model.TypeString, Default: model.String(model.LogEvent.String()), Right: model.RightAdminister,
+	{Name: settingMessage, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "Message of the findings. It can use the placeholders {count}, {window} and the names in `by`."},
+	{Name: search.SettingLog, Means: model.Plain, Type: model.TypeString, Default: model.String(model.LogEvent.String()), Right: model.RightAdminister,
 		Description: "The log for findings: event, or alert for those that need attention. Other rules do not see the alert log."},
-	{Name: SettingLate, Type: model.TypeString, Default: model.String(lateTell), Right: model.RightAdminister,
+	{Name: SettingLate, Means: model.Plain, Type: model.TypeString, Default: model.String(lateTell), Right: model.RightAdminister,
 		Description: "What to do with events that arrive from another node more than 5 s late: tell (re-evaluate, and report or correct findings) or ignore."},
 }
 
 // RulesSchema is the schema of /rules.
 var RulesSchema = model.Schema{
 	Kind: controller.KindRules, Description: "This node's correlation rules and event processors.", Functions: []model.Function{rulesFunction, tryFunction, tryProcessorFunction},
+	Traits: model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed},
 }
 
 var ruleSchema = model.Schema{
 	Kind: KindRule, Description: "Correlates this node's events, and reports each finding as a new event.",
+	Traits: model.Traits{
+		Status: model.ByServiceState, Sends: model.SendsNothing, Stops: "its alerts are no longer raised",
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
+		Quoting: []string{"behind"}, Alerting: true,
+	},
 	Form:     ruleForm,
 	Settings: ruleSettings,
 	Variables: []model.Variable{

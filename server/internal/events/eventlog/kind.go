@@ -44,11 +44,12 @@ const (
 // EventsSchema is the schema of a log's context.
 var EventsSchema = model.Schema{
 	Kind: controller.KindEvents, Description: "An event log.",
-	Form: form,
+	Traits: model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed},
+	Form:   form,
 	Settings: []model.Setting{
-		{Name: SettingKeepFor, Type: model.TypeDuration, Right: model.RightConfigure, Default: model.Duration(30 * 24 * time.Hour),
+		{Name: SettingKeepFor, Means: model.Retention, Type: model.TypeDuration, Right: model.RightConfigure, Default: model.Duration(30 * 24 * time.Hour),
 			Description: "How long events are stored, at least 1m. With 0, only the size limit applies."},
-		{Name: settingMaxBytes, Type: model.TypeInt64, Unit: "B", Right: model.RightConfigure, Default: model.Int64(0),
+		{Name: settingMaxBytes, Means: model.Retention, Type: model.TypeInt64, Unit: "B", Right: model.RightConfigure, Default: model.Int64(0),
 			Description: "Maximum size of the log, at least 8388608 (8 MiB). 0 means a quarter of the disk. The oldest events are deleted first."},
 		shipper.Setting("Whether JSON that is sent to this log over HTTP or MQTT is also read with the keys of journald, syslog-ng and other log shippers."),
 	},

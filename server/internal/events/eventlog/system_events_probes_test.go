@@ -26,7 +26,7 @@ func besideProbe(mounted int) *systemEvents {
 		puts[i].ID.Number = uint64(i + 1)
 	}
 
-	w := &systemEvents{subjects: subjects.New()}
+	w := &systemEvents{subjects: subjects.New(controller.Kinds{})}
 	w.tree = tree.New(tree.Config{Observer: w.subjects})
 	w.tree.Apply(puts, nil)
 	return w

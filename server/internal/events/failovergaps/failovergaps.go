@@ -21,9 +21,6 @@ import (
 	"banyan/tree"
 )
 
-// listeners are the kinds of devices whose senders do not retransmit lost messages.
-var listeners = []string{"syslog", "snmptrap", "flows"}
-
 const (
 	// heartbeatEvery is how often the leader records that it is listening. A gap begins at the last
 	// heartbeat, so it may be this much longer than the outage.
@@ -87,7 +84,7 @@ func (s *service) run(ctx context.Context) error {
 }
 
 func (s *service) devices() []tree.Context {
-	return controller.OwnWhere(s.env.Tree, func(c *tree.Context) bool { return slices.Contains(listeners, c.Schema.Kind) })
+	return controller.OwnWhere(s.env.Tree, func(c *tree.Context) bool { return s.env.Kinds.Declared(c.Schema.Kind).Traits.Lossy })
 }
 
 // markGaps records a gap for each enabled device as soon as it has started. No heartbeat is written

@@ -108,7 +108,7 @@ func (f *Filter) PathOf(e *model.KeptEvent) string {
 func (f *Filter) pathsOf(e *model.KeptEvent) (found []string) {
 	places := f.placesOf(e.Context)
 	overLink := f.Who.Link != "" // an export can leave out single events
-	hidesAddresses := f.Who.Scope.HidesAddresses() && access.HoldsAddresses(places.kind)
+	hidesAddresses := f.Who.Scope.HidesEventsOf(places.kind)
 	byEvent := overLink || subjects.MayHaveSubject(e.Name) || hidesAddresses
 	if len(places.all) == 0 || !byEvent {
 		return places.visible

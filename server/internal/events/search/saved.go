@@ -27,17 +27,18 @@ const (
 // order, since each request gives that.
 var SearchSchema = model.Schema{
 	Kind: KindSearch, Description: "A saved event search. Anyone who can see it can run it, and gets only the events they may see.",
-	Form: form,
+	Traits: model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed},
+	Form:   form,
 	Settings: []model.Setting{
-		{Name: controller.SettingPath, Type: model.TypeString, Right: model.RightConfigure, Description: "Only events of contexts at and below this path."},
-		{Name: SettingSeverity, Type: model.TypeString, Right: model.RightConfigure, Description: "Minimum severity: debug, info, notice, warning, error or critical."},
-		{Name: SettingSource, Type: model.TypeString, Right: model.RightConfigure, Description: "Only events from this source, such as a host name or an address."},
-		{Name: settingName, Type: model.TypeString, Right: model.RightConfigure, Description: "Only events with this name, such as message, trap or link."},
-		{Name: SettingText, Type: model.TypeString, Right: model.RightConfigure, Description: "Terms that must all occur in the message. link* is a prefix; a term with punctuation and a quoted phrase match as written."},
-		{Name: SettingWhere, Type: model.TypeString, Right: model.RightConfigure, Description: "Only events that meet this CEL condition, such as fields.level < 0.2."},
-		{Name: SettingSince, Type: model.TypeDuration, Default: model.Duration(0), Right: model.RightConfigure, Description: "How far back to search, such as 24h. 0s means no limit."},
-		{Name: SettingLog, Type: model.TypeString, Default: model.String(model.LogEvent.String()), Right: model.RightConfigure, Description: "The log to search: event or alert."},
-		{Name: settingAnywhere, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure, Description: "Whether the terms of text may also occur in an event's host or program."},
+		{Name: controller.SettingPath, Means: model.HoldsSubtrees, Type: model.TypeString, Right: model.RightConfigure, Description: "Only events of contexts at and below this path."},
+		{Name: SettingSeverity, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "Minimum severity: debug, info, notice, warning, error or critical."},
+		{Name: SettingSource, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "Only events from this source, such as a host name or an address."},
+		{Name: settingName, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "Only events with this name, such as message, trap or link."},
+		{Name: SettingText, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "Terms that must all occur in the message. link* is a prefix; a term with punctuation and a quoted phrase match as written."},
+		{Name: SettingWhere, Means: model.HoldsCode, Type: model.TypeString, Right: model.RightConfigure, Description: "Only events that meet this CEL condition, such as fields.level < 0.2."},
+		{Name: SettingSince, Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(0), Right: model.RightConfigure, Description: "How far back to search, such as 24h. 0s means no limit."},
+		{Name: SettingLog, Means: model.Plain, Type: model.TypeString, Default: model.String(model.LogEvent.String()), Right: model.RightConfigure, Description: "The log to search: event or alert."},
+		{Name: settingAnywhere, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure, Description: "Whether the terms of text may also occur in an event's host or program."},
 	},
 }
 

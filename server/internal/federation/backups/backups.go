@@ -40,13 +40,13 @@ const (
 )
 
 var BackupSettings = []model.Setting{
-	{Name: SettingBackupDir, Type: model.TypeString, Right: model.RightAdminister, Local: true, Default: model.String(DefaultDir),
+	{Name: SettingBackupDir, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true, Default: model.String(DefaultDir),
 		Description: "Directory on the host for the node's own backups, best on another disk; empty for none. By default, only the settings are backed up on a schedule, into the data directory."},
-	{Name: SettingBackupEvery, Type: model.TypeDuration, Right: model.RightAdminister, Local: true, Default: model.Duration(24 * time.Hour),
+	{Name: SettingBackupEvery, Means: model.Plain, Type: model.TypeDuration, Right: model.RightAdminister, Local: true, Default: model.Duration(24 * time.Hour),
 		Description: "Interval between backups in backup_dir, at least 1m. 0 makes backups only when the backup function is called."},
-	{Name: SettingBackupKeep, Type: model.TypeInt64, Right: model.RightAdminister, Local: true, Default: model.Int64(7),
+	{Name: SettingBackupKeep, Means: model.Retention, Type: model.TypeInt64, Right: model.RightAdminister, Local: true, Default: model.Int64(7),
 		Description: "Number of backups to keep in backup_dir, from 1 to 1000. The newest are kept."},
-	{Name: SettingBackupEvents, Type: model.TypeBool, Right: model.RightAdminister, Local: true, Default: model.Bool(true),
+	{Name: SettingBackupEvents, Means: model.Safeguard, Type: model.TypeBool, Right: model.RightAdminister, Local: true, Default: model.Bool(true),
 		Description: "Include the event and alert logs in the backups in backup_dir, as far as there is space. Scheduled backups have them only once backup_dir is set."},
 }
 
@@ -359,6 +359,6 @@ func (b *Backups) CheckSettings(p *controller.Proposal) error {
 const SettingSendEvery = "backup_up_every"
 
 var SendSettings = []model.Setting{{
-	Name: SettingSendEvery, Type: model.TypeDuration, Right: model.RightAdminister, Default: model.Duration(10 * time.Minute),
+	Name: SettingSendEvery, Means: model.Plain, Type: model.TypeDuration, Right: model.RightAdminister, Default: model.Duration(10 * time.Minute),
 	Description: "Minimum interval between backups sent to consumers, at least 1s. A backup is made when settings change, and once a day.",
 }}

@@ -46,26 +46,31 @@ const (
 
 var folder = model.MustPath("/fleet")
 
-func setting(name string, t model.Type, defaultValue model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: t, Default: defaultValue, Right: model.RightConfigure, Secret: name == settingSecrets, Description: description}
+func setting(name string, means model.Meaning, t model.Type, defaultValue model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Means: means, Type: t, Default: defaultValue, Right: model.RightConfigure, Secret: name == settingSecrets, Description: description}
 }
 
 var schema = model.Schema{
 	Kind: kindAssignment, Description: "Keeps a settings file and device profiles applied at the sites below this node.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsData, Stops: "it is no longer applied at other sites",
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
+		Quoting: []string{"problem"},
+	},
 	Form: form,
 	Settings: slices.Concat([]model.Setting{
-		setting(settingSites, model.TypeString, model.Value{}, "Patterns of the paths where sites are mounted, separated by commas, like /regions/*/sites/*."),
-		setting(settingTags, model.TypeString, model.Value{}, "Only sites whose tags match, like env=prod."),
-		setting(settingFile, model.TypeString, model.Value{}, "A settings file, with paths as each site has them."),
-		setting(settingProfiles, model.TypeString, model.Value{}, "Names of device profiles below /profiles, separated by commas."),
-		setting(settingSecrets, model.TypeString, model.Value{}, "YAML with the values of the file's secrets, by name."),
-		setting(settingEnforce, model.TypeBool, model.Bool(false), "Whether changes made at a site are reverted. Otherwise they are shown as drift."),
-		setting(settingEnabled, model.TypeBool, model.Bool(true), "False only shows what would change."),
-		setting(settingRenewed, model.TypeTime, model.Value{}, "Written by the node: when secrets was last set."),
+		setting(settingSites, model.HoldsPathList, model.TypeString, model.Value{}, "Patterns of the paths where sites are mounted, separated by commas, like /regions/*/sites/*."),
+		setting(settingTags, model.Plain, model.TypeString, model.Value{}, "Only sites whose tags match, like env=prod."),
+		setting(settingFile, model.HoldsAddress, model.TypeString, model.Value{}, "A settings file, with paths as each site has them."),
+		setting(settingProfiles, model.Plain, model.TypeString, model.Value{}, "Names of device profiles below /profiles, separated by commas."),
+		setting(settingSecrets, model.Plain, model.TypeString, model.Value{}, "YAML with the values of the file's secrets, by name."),
+		setting(settingEnforce, model.Safeguard, model.TypeBool, model.Bool(false), "Whether changes made at a site are reverted. Otherwise they are shown as drift."),
+		setting(settingEnabled, model.Plain, model.TypeBool, model.Bool(true), "False only shows what would change."),
+		setting(settingRenewed, model.Plain, model.TypeTime, model.Value{}, "Written by the node: when secrets was last set."),
 	}, runas.Settings, []model.Setting{
-		setting(settingStaged, model.TypeBool, model.Value{}, "Whether a change goes to three sites first, and to the rest in rings once those have passed a trial. If unset, it does when it affects more than three sites."),
-		setting(settingResetOmitted, model.TypeBool, model.Bool(false), "Whether all settings that the file omits return to their defaults, also in contexts that the assignment did not create."),
-		setting(settingFileRevision, model.TypeInt64, model.Int64(0), "Written by the node: which defaults file was written for. Contexts that it creates keep their time zones and paths after an upgrade."),
+		setting(settingStaged, model.Safeguard, model.TypeBool, model.Value{}, "Whether a change goes to three sites first, and to the rest in rings once those have passed a trial. If unset, it does when it affects more than three sites."),
+		setting(settingResetOmitted, model.Risk, model.TypeBool, model.Bool(false), "Whether all settings that the file omits return to their defaults, also in contexts that the assignment did not create."),
+		setting(settingFileRevision, model.Plain, model.TypeInt64, model.Int64(0), "Written by the node: which defaults file was written for. Contexts that it creates keep their time zones and paths after an upgrade."),
 	}),
 	Variables: []model.Variable{
 		{Name: "matched", Type: model.TypeInt64, Description: "How many sites it is assigned to."},

@@ -32,7 +32,7 @@ const (
 // variable fleet_managed tells them its value.
 var (
 	SystemSettings = []model.Setting{{
-		Name: settingAccept, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Local: true,
+		Name: settingAccept, Means: model.Risk, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Local: true,
 		Description: "Whether the nodes above may apply their fleet assignments here, as far as the export allows.",
 	}}
 	SystemVariables = []model.Variable{

@@ -16,8 +16,14 @@ import (
 	"banyan/server/internal/federation/replication"
 )
 
+const notUndone = "changes to links, exports and mounts are not undone"
+
 var LinksSchema = model.Schema{
 	Kind: controller.KindLinks, Description: "Links to other nodes.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing,
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: notUndone,
+	},
 	Settings: links.LinksSettings,
 	Functions: slices.Concat(enrolment.InvitationFunctions, enrolment.ProbeFunctions, links.NodeFunctions, []model.Function{
 		uptake.Function,
@@ -66,20 +72,24 @@ var LinksSchema = model.Schema{
 
 var linkSchema = model.Schema{
 	Kind: controller.KindLink, Description: "A link to another node.",
+	Traits: model.Traits{
+		Status: model.ByLinkState, Sends: model.SendsNothing, Stops: "nothing crosses it any longer",
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: notUndone,
+	},
 	Form: linkForm,
 	Settings: slices.Concat([]model.Setting{
-		{Name: links.SettingPeer, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "ID of the other node; empty while nobody has joined."},
-		{Name: links.SettingPeerName, Type: model.TypeString, Right: model.RightAdminister, Description: "This node's name for the other node."},
-		{Name: links.SettingRole, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "This node's role: consumer or provider."},
-		{Name: links.SettingDials, Type: model.TypeBool, Right: model.RightAdminister, Description: "Whether this node opens the connections."},
-		{Name: links.SettingAddresses, Type: model.TypeString, Right: model.RightAdminister, Description: "Addresses of the other node, as host:port or https://host, separated by commas, the preferred one first."},
+		{Name: links.SettingPeer, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "ID of the other node; empty while nobody has joined."},
+		{Name: links.SettingPeerName, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "This node's name for the other node."},
+		{Name: links.SettingRole, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "This node's role: consumer or provider."},
+		{Name: links.SettingDials, Means: model.Plain, Type: model.TypeBool, Right: model.RightAdminister, Description: "Whether this node opens the connections."},
+		{Name: links.SettingAddresses, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "Addresses of the other node, as host:port or https://host, separated by commas, the preferred one first."},
 		links.ProxySettings[0], links.ProxySettings[1], links.ProxySettings[2],
-		{Name: auth.SettingEnabled, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister, Description: "Set to false to disconnect the link until it is enabled again."},
-		{Name: links.SettingRevoked, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Description: "Set to true to end the link permanently."},
-		{Name: links.SettingRoots, Type: model.TypeBytes, Right: model.RightAdminister, Local: true, Description: "The other node's pinned root CA certificate, in DER format."},
+		{Name: auth.SettingEnabled, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister, Description: "Set to false to disconnect the link until it is enabled again."},
+		{Name: links.SettingRevoked, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Description: "Set to true to end the link permanently."},
+		{Name: links.SettingRoots, Means: model.Plain, Type: model.TypeBytes, Right: model.RightAdminister, Local: true, Description: "The other node's pinned root CA certificate, in DER format."},
 		{Name: links.SettingInvitation, Type: model.TypeBytes, Secret: true, Right: model.RightAdminister, Local: true, Description: "SHA-256 of the invitation's secret."},
-		{Name: links.SettingInvitedTill, Type: model.TypeTime, Right: model.RightAdminister, Local: true, Description: "When the invitation expires."},
-		{Name: links.SettingInvitedBy, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "Who made the invitation."},
+		{Name: links.SettingInvitedTill, Means: model.Plain, Type: model.TypeTime, Right: model.RightAdminister, Local: true, Description: "When the invitation expires."},
+		{Name: links.SettingInvitedBy, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "Who made the invitation."},
 		{Name: links.SettingAttempt, Type: model.TypeBytes, Secret: true, Right: model.RightAdminister, Local: true, Description: "Identifies the attempt that redeemed the invitation, so that it can be retried."},
 	}, []model.Setting{links.BeatSetting}, offsite.KeepSettings, links.LifeSettings, links.MemberSettings, []model.Setting{links.ServerNameSetting}, links.ApprovalSettings),
 	Variables: slices.Concat([]model.Variable{
@@ -114,27 +124,31 @@ var purgeFunction = model.Function{
 
 var ExportSchema = model.Schema{
 	Kind: controller.KindExport, Description: "The part of this node's tree that is shared over links, and the highest right granted on it.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "its contexts are no longer shared",
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: notUndone,
+	},
 	Form: exportForm,
 	Settings: slices.Concat([]model.Setting{
-		{Name: controller.SettingLinks, Type: model.TypeString, Right: model.RightAdminister, Description: "Names of the links that get this export, separated by commas."},
-		{Name: links.SettingPaths, Type: model.TypeString, Default: model.String("/**"), Right: model.RightAdminister, Description: "Path patterns to export, separated by commas."},
-		{Name: links.SettingRight, Type: model.TypeString, Default: model.String("view"), Right: model.RightAdminister, Description: "The highest right granted: view, operate, configure or administer."},
-		{Name: links.SettingRoot, Type: model.TypeString, Default: model.String("/"), Right: model.RightAdminister, Description: "The path that the other node sees as the root."},
-		{Name: links.SettingKinds, Type: model.TypeString, Right: model.RightAdminister, Description: "Export only contexts of these kinds, separated by commas. Empty means all kinds."},
-		{Name: links.SettingExceptKinds, Type: model.TypeString, Right: model.RightAdminister, Description: "Do not export contexts of these kinds."},
-		{Name: links.SettingSecrets, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Description: "Whether the other node can see that secret settings exist, and write them. It can never read them."},
-		{Name: links.SettingPeople, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Description: "Whether users and roles are exported."},
+		{Name: controller.SettingLinks, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "Names of the links that get this export, separated by commas."},
+		{Name: links.SettingPaths, Means: model.HoldsGrants, Type: model.TypeString, Default: model.String("/**"), Right: model.RightAdminister, Description: "Path patterns to export, separated by commas."},
+		{Name: links.SettingRight, Means: model.Plain, Type: model.TypeString, Default: model.String("view"), Right: model.RightAdminister, Description: "The highest right granted: view, operate, configure or administer."},
+		{Name: links.SettingRoot, Means: model.HoldsGrants, Type: model.TypeString, Default: model.String("/"), Right: model.RightAdminister, Description: "The path that the other node sees as the root."},
+		{Name: links.SettingKinds, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "Export only contexts of these kinds, separated by commas. Empty means all kinds."},
+		{Name: links.SettingExceptKinds, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "Do not export contexts of these kinds."},
+		{Name: links.SettingSecrets, Means: model.Risk, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Description: "Whether the other node can see that secret settings exist, and write them. It can never read them."},
+		{Name: links.SettingPeople, Means: model.Risk, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Description: "Whether users and roles are exported."},
 	}, links.EntitySettings, links.ConsentSettings(), []model.Setting{{
-		Name: access.SettingSupport, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
+		Name: access.SettingSupport, Means: model.Risk, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
 		Description: "Whether administrators at the other node can read the log of this node and of those below it, restart them and test their networks. It needs the right configure.",
 	}, {
-		Name: tunnel.SettingAllow, Type: model.TypeString, Right: model.RightAdminister,
+		Name: tunnel.SettingAllow, Means: model.Risk, Type: model.TypeString, Right: model.RightAdminister,
 		Description: "Addresses or subnets that tunnels may reach, each with one port, such as 10.0.0.0/24:22, separated by commas. " +
 			"Any entry, or the word below, also passes tunnels on to the nodes below. It needs the right configure.",
 	}, {
-		Name: tunnel.SettingUntil, Type: model.TypeTime, Right: model.RightAdminister, Description: "When allow_tunnel ends. By default it does not.",
+		Name: tunnel.SettingUntil, Means: model.Plain, Type: model.TypeTime, Right: model.RightAdminister, Description: "When allow_tunnel ends. By default it does not.",
 	}, {
-		Name: links.SettingChanges, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
+		Name: links.SettingChanges, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
 		Description: "Whether the other node can see who has changed the exported settings, with their old values.",
 	}}),
 	Functions: []model.Function{links.PreviewFunction},
@@ -142,11 +156,15 @@ var ExportSchema = model.Schema{
 
 var mountSchema = model.Schema{
 	Kind: controller.KindMount, Description: "Attaches another node's tree at a path in this one.",
+	Traits: model.Traits{
+		Status: model.ByServiceState, Sends: model.SendsNothing, Stops: "its contexts are no longer mounted",
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: notUndone,
+	},
 	Form: mountForm,
 	Settings: slices.Concat([]model.Setting{
-		{Name: controller.SettingLink, Type: model.TypeString, Right: model.RightAdminister, Description: "Name of the link."},
-		{Name: links.SettingExport, Type: model.TypeString, Right: model.RightAdminister, Description: "Name of the other node's export. Empty means its only export, or the one created with the link."},
-		{Name: controller.SettingPath, Type: model.TypeString, Right: model.RightAdminister, Description: "Where to mount the tree. This node must have no contexts of its own there."},
+		{Name: controller.SettingLink, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "Name of the link."},
+		{Name: links.SettingExport, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "Name of the other node's export. Empty means its only export, or the one created with the link."},
+		{Name: controller.SettingPath, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "Where to mount the tree. This node must have no contexts of its own there."},
 		links.PaceSettings[0], links.PaceSettings[1], links.MemorySetting, replication.CopySetting, replication.CopyWhereSetting,
 	}, links.PermitSettings, tags.MountSettings),
 	Variables: []model.Variable{

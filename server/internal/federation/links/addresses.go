@@ -60,7 +60,7 @@ const SettingServerName = "server_name"
 
 // ServerNameSetting declares it.
 var ServerNameSetting = model.Setting{
-	Name: SettingServerName, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
+	Name: SettingServerName, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
 	Description: "Whether the first attempt to dial sends the host's name (SNI). If that attempt fails, the other choice is tried.",
 }
 

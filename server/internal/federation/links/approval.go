@@ -30,12 +30,12 @@ const SecretWithheld = "is a secret, and no person has approved the probe"
 
 // ApprovalSettings declares those settings.
 var ApprovalSettings = []model.Setting{
-	{Name: SettingApproval, Type: model.TypeString, Right: model.RightAdminister, Local: true,
+	{Name: SettingApproval, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true,
 		Description: "For a probe that joined with a reusable invitation: waiting, automatic (it gets no secrets) or approved."},
-	{Name: SettingJoinedWith, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "Name of the reusable invitation that the probe used."},
-	{Name: SettingJoinedFrom, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "Network address from which it used that invitation."},
-	{Name: SettingJoinedAt, Type: model.TypeTime, Right: model.RightAdminister, Local: true, Description: "When it used that invitation."},
-	{Name: SettingPendingMount, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "Where a waiting probe will be mounted once it is approved."},
+	{Name: SettingJoinedWith, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "Name of the reusable invitation that the probe used."},
+	{Name: SettingJoinedFrom, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "Network address from which it used that invitation."},
+	{Name: SettingJoinedAt, Means: model.Plain, Type: model.TypeTime, Right: model.RightAdminister, Local: true, Description: "When it used that invitation."},
+	{Name: SettingPendingMount, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "Where a waiting probe will be mounted once it is approved."},
 }
 
 // ApprovalOf returns a link's SettingApproval.

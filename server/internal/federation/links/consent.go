@@ -36,7 +36,7 @@ var consents = []consent{
 func ConsentSettings() (settings []model.Setting) {
 	for _, c := range consents {
 		settings = append(settings, model.Setting{
-			Name: c.to.Setting(), Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
+			Name: c.to.Setting(), Means: model.Risk, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
 			Description: c.description,
 		})
 	}

@@ -34,18 +34,18 @@ const (
 
 // PermitSettings declares the enrolment policy settings of a mount.
 var PermitSettings = []model.Setting{
-	{Name: SettingEnrol, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
+	{Name: SettingEnrol, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
 		Description: "Whether to accept nodes that the other node has mounted."},
-	{Name: SettingEnrolPaths, Type: model.TypeString, Right: model.RightAdminister,
+	{Name: SettingEnrolPaths, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister,
 		Description: "Path patterns below the mount where such nodes may be mounted, separated by commas. Empty means anywhere."},
-	{Name: settingEnrolNodes, Type: model.TypeInt64, Right: model.RightAdminister, Description: "Maximum number of nodes accepted from behind the other node. Empty means no limit."},
-	{Name: settingEnrolHops, Type: model.TypeInt64, Right: model.RightAdminister,
+	{Name: settingEnrolNodes, Means: model.Plain, Type: model.TypeInt64, Right: model.RightAdminister, Description: "Maximum number of nodes accepted from behind the other node. Empty means no limit."},
+	{Name: settingEnrolHops, Means: model.Plain, Type: model.TypeInt64, Right: model.RightAdminister,
 		Description: "Maximum number of nodes between the other node and the owner of a context, 0 to 16. Empty means no limit."},
-	{Name: settingEnrolUntil, Type: model.TypeTime, Right: model.RightAdminister, Description: "No new nodes are accepted after this time. Existing ones stay."},
+	{Name: settingEnrolUntil, Means: model.Plain, Type: model.TypeTime, Right: model.RightAdminister, Description: "No new nodes are accepted after this time. Existing ones stay."},
 }
 
 var LinksSettings = []model.Setting{
-	{Name: SettingRevokedIDs, Type: model.TypeString, Right: model.RightAdminister, Local: true,
+	{Name: SettingRevokedIDs, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true,
 		Description: "IDs of nodes that are rejected on every route, separated by commas, each followed by its name if known. `banyan nodes revoke` adds to the list."},
 	announceSetting,
 	acceptOnAPISetting,
@@ -55,14 +55,12 @@ const maxEnrolPatterns = 32
 
 // CheckPermit validates a mount's enrolment policy settings.
 func CheckPermit(setting func(string) model.Value) error {
-	patterns := controller.SplitList(setting(SettingEnrolPaths).Text())
+	patterns, err := controller.ParsePatterns(SettingEnrolPaths, setting(SettingEnrolPaths).Text())
+	if err != nil {
+		return err
+	}
 	if len(patterns) > maxEnrolPatterns {
 		return model.Errorf(model.KindInvalid, "setting %s: %d patterns, at most %d are allowed", SettingEnrolPaths, len(patterns), maxEnrolPatterns)
-	}
-	for _, text := range patterns {
-		if _, err := model.ParsePattern(text); err != nil {
-			return model.Errorf(model.KindInvalid, "setting %s: %w", SettingEnrolPaths, err)
-		}
 	}
 	if v := setting(settingEnrolNodes); !v.IsNone() && (v.Int64() < 0 || v.Int64() > peering.Unlimited) {
 		return model.Errorf(model.KindInvalid, "setting %s: use 0 or more", settingEnrolNodes)

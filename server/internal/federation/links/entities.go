@@ -41,15 +41,15 @@ var sortsShown = []model.EntrySort{model.EntrySetting, model.EntryVariable, mode
 const EverySort = "settings,variables,functions"
 
 var EntitySettings = []model.Setting{
-	{Name: settingPreset, Type: model.TypeString, Default: model.String(presetCustom), Right: model.RightAdminister,
+	{Name: settingPreset, Means: model.Plain, Type: model.TypeString, Default: model.String(presetCustom), Right: model.RightAdminister,
 		Description: "whole-tree exports everything except secrets and users. alerts-only exports only alerts and their definitions. custom uses the other settings."},
-	{Name: SettingShows, Type: model.TypeString, Default: model.String(EverySort), Right: model.RightAdminister,
+	{Name: SettingShows, Means: model.Plain, Type: model.TypeString, Default: model.String(EverySort), Right: model.RightAdminister,
 		Description: "The parts of each context to export: any of settings, variables and functions, separated by commas, or none."},
-	{Name: SettingEvents, Type: model.TypeString, Default: model.String(model.SeverityDebug.String()), Right: model.RightAdminister,
+	{Name: SettingEvents, Means: model.Plain, Type: model.TypeString, Default: model.String(model.SeverityDebug.String()), Right: model.RightAdminister,
 		Description: "Minimum severity of exported events: debug, info, notice, warning, error, critical or none."},
-	{Name: SettingHide, Type: model.TypeString, Right: model.RightAdminister,
+	{Name: SettingHide, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister,
 		Description: "Individual settings, variables, functions and events to hide, separated by commas: NAME, or KIND:NAME for one kind of context."},
-	{Name: SettingRelated, Type: model.TypeBool, Right: model.RightAdminister,
+	{Name: SettingRelated, Means: model.Plain, Type: model.TypeBool, Right: model.RightAdminister,
 		Description: "Whether the alerts, incidents, checks and maintenance windows of the exported devices and sites are exported too. With the right operate, the other node can then act on them. If unset, it can only view the alerts."},
 }
 

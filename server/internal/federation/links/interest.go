@@ -41,9 +41,9 @@ const (
 )
 
 var PaceSettings = []model.Setting{
-	{Name: SettingInterval, Type: model.TypeString, Default: model.String(intervalLive), Right: model.RightAdminister,
+	{Name: SettingInterval, Means: model.Plain, Type: model.TypeString, Default: model.String(intervalLive), Right: model.RightAdminister,
 		Description: "Update rate while nobody is watching: live (every sample), a minimum time between samples such as 10m, or never. Anything that is being watched, here or on a node above, is always live."},
-	{Name: settingDeadband, Type: model.TypeFloat64, Default: model.Float64(0), Right: model.RightAdminister,
+	{Name: settingDeadband, Means: model.Plain, Type: model.TypeFloat64, Default: model.Float64(0), Right: model.RightAdminister,
 		Description: "While nobody is watching, changes smaller than this are not sent."},
 }
 
@@ -52,7 +52,7 @@ var WantedVariable = model.Variable{
 }
 
 var BeatSetting = model.Setting{
-	Name: SettingBeat, Type: model.TypeDuration, Right: model.RightAdminister,
+	Name: SettingBeat, Means: model.Plain, Type: model.TypeDuration, Right: model.RightAdminister,
 	Description: "Heartbeat interval, 1s to 5m. The default is the node's, normally 2s. The longer interval of the two nodes applies. An outage is detected after two intervals.",
 }
 

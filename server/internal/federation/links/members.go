@@ -20,16 +20,16 @@ const (
 )
 
 var announceSetting = model.Setting{
-	Name: SettingAnnounce, Type: model.TypeString, Right: model.RightAdminister, Local: true,
+	Name: SettingAnnounce, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true,
 	Description: "Further addresses of this node, as host:port or https://host, separated by commas. Peers that dial it learn them, and new invitations contain them.",
 }
 
 // MemberSettings declares those of a link.
 var MemberSettings = []model.Setting{{
-	Name: SettingFollowMembers, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
+	Name: SettingFollowMembers, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
 	Description: "Also dial the addresses that the other node announces, such as those of its cluster's members.",
 }, {
-	Name: SettingPeerMembers, Type: model.TypeString, Right: model.RightAdminister, Local: true,
+	Name: SettingPeerMembers, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true,
 	Description: "The addresses that the other node last announced. Set by the node.",
 }}
 

@@ -11,7 +11,7 @@ import (
 const SettingMemory = "memory"
 
 var MemorySetting = model.Setting{
-	Name: SettingMemory, Type: model.TypeInt64, Unit: "B", Right: model.RightAdminister,
+	Name: SettingMemory, Means: model.Plain, Type: model.TypeInt64, Unit: "B", Right: model.RightAdminister,
 	Description: "Approximate memory limit for the mounted data. A context takes about 1.3 KiB, plus 64 bytes per variable. Above the limit the mount stays stale, and the link's other mounts keep working. Spare memory buffers unread samples, at 37 bytes each. The default is the least of 2 GiB, half of a configured memory limit, and three quarters of the machine's or container's memory.",
 }
 

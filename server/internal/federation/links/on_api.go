@@ -14,7 +14,7 @@ import (
 const SettingAcceptOnAPI = "accept_on_api"
 
 var acceptOnAPISetting = model.Setting{
-	Name: SettingAcceptOnAPI, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister, Local: true,
+	Name: SettingAcceptOnAPI, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister, Local: true,
 	Description: "Also accept links at the HTTPS address of the API and the console, directly or as a WebSocket. Turning it off ends no connection that is open.",
 }
 

@@ -20,7 +20,7 @@ const SettingCopyEvents = "copy_events"
 
 // CopySetting declares SettingCopyEvents.
 var CopySetting = model.Setting{
-	Name: SettingCopyEvents, Type: model.TypeString, Default: model.String(model.SeverityWarning.String()), Right: model.RightConfigure,
+	Name: SettingCopyEvents, Means: model.Plain, Type: model.TypeString, Default: model.String(model.SeverityWarning.String()), Right: model.RightConfigure,
 	Description: "Minimum severity of the other node's events that are copied here: debug, info, notice, warning, error, critical or none. Earlier events are copied too, if it still has them.",
 }
 
@@ -29,7 +29,7 @@ const SettingCopyWhere = "copy_where"
 
 // CopyWhereSetting declares SettingCopyWhere.
 var CopyWhereSetting = model.Setting{
-	Name: SettingCopyWhere, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+	Name: SettingCopyWhere, Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 	Description: "An extra condition that copied events must meet, such as name == \"trap\" && fields.level < 0.2. path is relative to the mount. If you change it, events that it excluded before are fetched.",
 }
 

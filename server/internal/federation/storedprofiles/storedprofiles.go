@@ -23,8 +23,12 @@ var Folder = model.MustPath("/profiles")
 
 var schema = model.Schema{
 	Kind: Kind, Description: "A device profile. Devices of this node refer to it by the name of this context.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "devices can no longer use it",
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
+	},
 	Form:     form,
-	Settings: []model.Setting{{Name: SettingSource, Type: model.TypeString, Right: model.RightConfigure, Description: "The profile's YAML text."}},
+	Settings: []model.Setting{{Name: SettingSource, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "The profile's YAML text."}},
 }
 
 // profileController validates stored profiles.

@@ -65,7 +65,7 @@ const settingRelay = "relay_upgrades"
 
 // SystemSettings are added to /system.
 var SystemSettings = []model.Setting{{
-	Name: settingRelay, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister, Local: true,
+	Name: settingRelay, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister, Local: true,
 	Description: "Whether the node stores and passes on upgrades for the sites below it, even if it has no key for upgrades itself.",
 }}
 

@@ -23,19 +23,21 @@ const (
 
 var dashboardSchema = model.Schema{
 	Kind: "dashboard", Description: "A grid of widgets in the console. Each viewer sees the values that their own rights allow.",
-	Form: form,
+	Traits: model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed},
+	Form:   form,
 	Settings: []model.Setting{
-		{Name: "description", Type: model.TypeString, Right: model.RightConfigure, Description: "What it is for, in a sentence."},
-		{Name: settingRange, Type: model.TypeDuration, Default: model.Duration(6 * time.Hour), Right: model.RightConfigure, Description: "How far back its charts reach when it is opened."},
-		{Name: settingWidgets, Type: model.TypeString, Default: model.String("[]"), Right: model.RightConfigure, Description: "The widgets as a JSON list. Paths are those of the node that stores the dashboard."},
-		{Name: settingVariables, Type: model.TypeString, Default: model.String("[]"), Right: model.RightConfigure, Description: "The contexts that a viewer picks, as a JSON list of names and patterns. Widgets refer to one as ${name}."},
+		{Name: "description", Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "What it is for, in a sentence."},
+		{Name: settingRange, Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(6 * time.Hour), Right: model.RightConfigure, Description: "How far back its charts reach when it is opened."},
+		{Name: settingWidgets, Means: model.HoldsCode, Type: model.TypeString, Default: model.String("[]"), Right: model.RightConfigure, Description: "The widgets as a JSON list. Paths are those of the node that stores the dashboard."},
+		{Name: settingVariables, Means: model.HoldsCode, Type: model.TypeString, Default: model.String("[]"), Right: model.RightConfigure, Description: "The contexts that a viewer picks, as a JSON list of names and patterns. Widgets refer to one as ${name}."},
 	},
 }
 
 var planSchema = model.Schema{
 	Kind: picture.Kind, Description: "A floor plan or diagram on which a dashboard places values.",
+	Traits: model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed},
 	Settings: []model.Setting{
-		{Name: settingImage, Type: model.TypeBytes, Right: model.RightConfigure, Description: "An SVG, PNG or JPEG file of at most 512 KiB. SVG is stored sanitised."},
+		{Name: settingImage, Means: model.Plain, Type: model.TypeBytes, Right: model.RightConfigure, Description: "An SVG, PNG or JPEG file of at most 512 KiB. SVG is stored sanitised."},
 	},
 }
 

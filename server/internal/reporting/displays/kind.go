@@ -31,13 +31,17 @@ var folder = model.MustPath("/displays")
 
 var schema = model.Schema{
 	Kind: kind, Description: "A wall display that shows a playlist without a user. It can only view.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "the display goes blank",
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: "an undo publishes nothing",
+	},
 	Form: form,
 	Settings: []model.Setting{
-		{Name: settingPaths, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister, Local: true,
+		{Name: settingPaths, Means: model.CoversSubtrees, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister, Local: true,
 			Description: "What it may see: paths, each with everything below it, or patterns, separated by commas."},
-		{Name: settingPlaylist, Type: model.TypeString, Default: model.String("situation"), Right: model.RightConfigure,
+		{Name: settingPlaylist, Means: model.HoldsSubtrees, Type: model.TypeString, Default: model.String("situation"), Right: model.RightConfigure,
 			Description: "Views and dashboard paths, separated by commas, each with an optional duration: situation 1m, /dashboards/plant."},
-		{Name: settingDwell, Type: model.TypeDuration, Default: model.Duration(30 * time.Second), Right: model.RightConfigure,
+		{Name: settingDwell, Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(30 * time.Second), Right: model.RightConfigure,
 			Description: "How long an entry without a duration is shown, 2s to 24h."},
 	},
 	Variables: []model.Variable{

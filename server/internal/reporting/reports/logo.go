@@ -22,8 +22,9 @@ const (
 var (
 	logoSchema = model.Schema{
 		Kind: kindLogo, Description: "A picture for the top of reports. The one at /reports/logo is the default.",
+		Traits: model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed},
 		Settings: []model.Setting{
-			{Name: settingImage, Type: model.TypeBytes, Right: model.RightConfigure, Description: "A PNG or JPEG file of at most 256 KiB and 2,048 pixels each way."},
+			{Name: settingImage, Means: model.Plain, Type: model.TypeBytes, Right: model.RightConfigure, Description: "A PNG or JPEG file of at most 256 KiB and 2,048 pixels each way."},
 		},
 	}
 	defaultLogo = model.MustPath("/reports/logo")

@@ -28,12 +28,16 @@ const (
 // samples and the device, and a consumer can record one for a meter that it may only view.
 var meterChangeSchema = model.Schema{
 	Kind: kindMeterChange, Description: "Records that a meter was replaced, so that consumption reports stay exact.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "reports no longer allow for the replaced meter",
+		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed,
+	},
 	Form: meterChangeForm,
 	Settings: []model.Setting{
-		text(settingMeter, "The counter, like /devices/main-meter:energy."),
-		{Name: settingTime, Type: model.TypeTime, Right: model.RightConfigure, Description: "When the meter was replaced."},
-		{Name: settingOldReading, Type: model.TypeFloat64, Right: model.RightConfigure, Description: "The last reading of the old meter, in the counter's unit."},
-		option(settingNewReading, model.Float64(0), "The first reading of the new meter."),
+		model.TextOption(settingMeter, model.HoldsExistingPath, "The counter, like /devices/main-meter:energy."),
+		{Name: settingTime, Means: model.Plain, Type: model.TypeTime, Right: model.RightConfigure, Description: "When the meter was replaced."},
+		{Name: settingOldReading, Means: model.Plain, Type: model.TypeFloat64, Right: model.RightConfigure, Description: "The last reading of the old meter, in the counter's unit."},
+		model.Option(settingNewReading, model.Plain, model.Float64(0), "The first reading of the new meter."),
 	},
 }
 

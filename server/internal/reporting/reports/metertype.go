@@ -26,20 +26,24 @@ const (
 
 // The settings that go with meter_type, in a report and in a declaration.
 var (
-	meterInterval  = option(settingInterval, model.Duration(0), "The time between readings, by which missing ones are detected; 0 learns it from them.")
-	meterResetTime = option(settingResetTime, model.String("00:00"), "When a daily meter restarts from 0, in timezone.")
+	meterInterval  = model.Option(settingInterval, model.Plain, model.Duration(0), "The time between readings, by which missing ones are detected; 0 learns it from them.")
+	meterResetTime = model.Option(settingResetTime, model.Plain, model.String("00:00"), "When a daily meter restarts from 0, in timezone.")
 )
 
 var meterTypeSchema = model.Schema{
 	Kind: meterscope.Kind, Description: "Declares what the readings of meters mean, for all consumption reports.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "reports no longer know what its meters count",
+		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed,
+	},
 	Form: meterTypeForm,
 	Settings: []model.Setting{
-		text(settingPaths, paths.Description),
-		text(settingVariables, "The meters, separated by commas; * stands for any text."),
-		option(settingMeterType, model.String(string(tally.Rising)), "A total that is rising, reset daily, reset by session, or net; "+
+		model.TextOption(settingPaths, model.HoldsPathList, paths.Description),
+		model.TextOption(settingVariables, model.Plain, "The meters, separated by commas; * stands for any text."),
+		model.Option(settingMeterType, model.Plain, model.String(string(tally.Rising)), "A total that is rising, reset daily, reset by session, or net; "+
 			"amounts stamped at the interval-end or interval-start; or power to integrate."),
 		meterInterval, meterResetTime,
-		text(settingTimezone, "The time zone of a daily meter's clock, like Europe/Berlin."),
+		model.TextOption(settingTimezone, model.Plain, "The time zone of a daily meter's clock, like Europe/Berlin."),
 	},
 }
 

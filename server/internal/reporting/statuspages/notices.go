@@ -34,6 +34,10 @@ var noticeTypes = []string{typeNotice, typeIncident, typeMaintenance}
 
 var noticeSchema = model.Schema{
 	Kind: kindNotice, Description: "A notice or planned maintenance on the status page that it is directly below. Its texts are public.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing,
+		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: notUndone,
+	},
 	Form: model.Form{
 		{Setting: settingTitle, Basic: true},
 		{Setting: settingType, Basic: true, Choices: noticeTypes},
@@ -43,12 +47,12 @@ var noticeSchema = model.Schema{
 		{Setting: settingServices, Basic: true, Syntax: model.SyntaxLines},
 	},
 	Settings: []model.Setting{
-		{Name: settingTitle, Type: model.TypeString, Right: model.RightConfigure, Description: "Its heading."},
-		{Name: settingType, Type: model.TypeString, Default: model.String(typeNotice), Right: model.RightConfigure, Description: "notice, incident or maintenance."},
-		{Name: settingText, Type: model.TypeString, Right: model.RightConfigure, Description: "Plain text of up to 2,000 characters."},
-		{Name: settingFrom, Type: model.TypeTime, Right: model.RightConfigure, Description: "When it begins; by default when it is saved. Only maintenance is shown before."},
-		{Name: settingUntil, Type: model.TypeTime, Right: model.RightConfigure, Description: "When it ends. Maintenance needs one."},
-		{Name: settingServices, Type: model.TypeString, Right: model.RightConfigure, Description: "The names of the services that it concerns, one on each line. Empty is all."},
+		{Name: settingTitle, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "Its heading."},
+		{Name: settingType, Means: model.Plain, Type: model.TypeString, Default: model.String(typeNotice), Right: model.RightConfigure, Description: "notice, incident or maintenance."},
+		{Name: settingText, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "Plain text of up to 2,000 characters."},
+		{Name: settingFrom, Means: model.Plain, Type: model.TypeTime, Right: model.RightConfigure, Description: "When it begins; by default when it is saved. Only maintenance is shown before."},
+		{Name: settingUntil, Means: model.Plain, Type: model.TypeTime, Right: model.RightConfigure, Description: "When it ends. Maintenance needs one."},
+		{Name: settingServices, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "The names of the services that it concerns, one on each line. Empty is all."},
 	},
 }
 

@@ -41,8 +41,14 @@ var folder = model.MustPath("/status-pages")
 
 const tenantPage = "status-page"
 
+const notUndone = "an undo publishes nothing"
+
 var pageSchema = model.Schema{
 	Kind: kindPage, Description: "A public page with the state and uptime of chosen services. It is off until it is published.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "the page goes offline",
+		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: notUndone,
+	},
 	Form: model.Form{
 		{Setting: settingTitle, Basic: true},
 		{Setting: settingServices, Basic: true},
@@ -52,14 +58,14 @@ var pageSchema = model.Schema{
 		{Setting: settingChosen, Internal: true},
 	},
 	Settings: append([]model.Setting{
-		{Name: settingTitle, Type: model.TypeString, Default: model.String("Status"), Right: model.RightAdminister, Description: "The page's heading."},
-		{Name: settingServices, Type: model.TypeTable, Default: model.TableValue(&model.Table{Columns: serviceColumns}), Right: model.RightAdminister,
+		{Name: settingTitle, Means: model.Plain, Type: model.TypeString, Default: model.String("Status"), Right: model.RightAdminister, Description: "The page's heading."},
+		{Name: settingServices, Means: model.HoldsPaths, Type: model.TypeTable, Default: model.TableValue(&model.Table{Columns: serviceColumns}), Right: model.RightAdminister,
 			Description: "What it shows, in this order: a public name and a device in each row. Rows with the same name are one service."},
-		{Name: settingLogo, Type: model.TypeBytes, Right: model.RightAdminister, Description: "A PNG or JPEG file of at most 256 KiB and 2,048 pixels each way."},
-		{Name: settingTimezone, Type: model.TypeString, Right: model.RightAdminister,
+		{Name: settingLogo, Means: model.Plain, Type: model.TypeBytes, Right: model.RightAdminister, Description: "A PNG or JPEG file of at most 256 KiB and 2,048 pixels each way."},
+		{Name: settingTimezone, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister,
 			Description: "The time zone of its days and times, like Europe/Berlin. Without it, the node's is stored."},
-		{Name: settingPublication, Type: model.TypeString, Right: model.RightAdminister, Description: "Written by the node when the page is published."},
-		{Name: settingChosen, Type: model.TypeString, Right: model.RightAdminister, Description: "Written by the node: the IDs of the devices that were chosen."},
+		{Name: settingPublication, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "Written by the node when the page is published."},
+		{Name: settingChosen, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "Written by the node: the IDs of the devices that were chosen."},
 	}, runas.Settings...),
 	Variables: []model.Variable{
 		{Name: variableVisibility, Type: model.TypeString, Description: "published, unpublished, or not-allowed while the provider does not allow a tenant's page."},

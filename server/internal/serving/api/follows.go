@@ -165,8 +165,11 @@ func (s userSelection) sees(e access.Entity) bool {
 // HidesSummaries reports whether a context's summary variables may cover contexts that the user
 // cannot see.
 func (s userSelection) HidesSummaries(path model.Path, kind string) bool {
-	return !s.sees(access.Entity{Path: path, Kind: kind, Sort: model.EntryVariable, Name: access.Summaries(kind)[0]})
+	return !s.sees(access.AnySummary(s.subjects, path, kind))
 }
+
+// Declared returns the declaration of a kind.
+func (s userSelection) Declared(kind string) *model.Schema { return s.subjects.Declared(kind) }
 
 // Varies reports whether the visibility of a context of this kind also depends on its subject.
 func (s userSelection) Varies(kind string) bool {

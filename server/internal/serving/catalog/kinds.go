@@ -10,6 +10,7 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/serving/api"
 	"banyan/tree"
 )
@@ -80,7 +81,7 @@ func (c *Catalog) describe(schema *model.Schema) *apiv1.KindInfo {
 	}
 	info := &apiv1.KindInfo{
 		Name: schema.Kind, Description: kind.Schema.Description, Creatable: api.Creatable(&kind), Device: c.isDevice(schema), Movable: kind.Movable,
-		Form: formOf(kind.Schema),
+		Form: formOf(kind.Schema), Traits: traitsOf(&c.cfg.Kinds.Declared(schema.Kind).Traits, kind.Fixed),
 	}
 	if !kind.Folder.IsRoot() {
 		info.Folder = kind.Folder.String()
@@ -95,4 +96,15 @@ func (c *Catalog) describe(schema *model.Schema) *apiv1.KindInfo {
 		}
 	}
 	return info
+}
+
+func traitsOf(t *model.Traits, fixed bool) *apiv1.KindTraits {
+	traits := &apiv1.KindTraits{
+		Status: string(t.Status), Sends: string(t.Sends), Stops: t.Stops.Warning(), Tenants: isolation.Admitted(t), Displays: string(t.Displays),
+		Fixed: fixed, Testable: t.Testable, OverLinks: t.OverLinks,
+	}
+	if t.Undo != model.Allowed {
+		traits.CannotUndo = string(t.Undo)
+	}
+	return traits
 }

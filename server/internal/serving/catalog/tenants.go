@@ -1,8 +1,6 @@
 package catalog
 
 import (
-	"slices"
-
 	"banyan/access"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -21,7 +19,7 @@ func (c *Catalog) forTenant(who access.Principal, path model.Path, kinds []*apiv
 			return
 		}
 		for _, kind := range kinds {
-			if kind.Creatable = kind.Creatable && slices.Contains(isolation.Kinds, kind.Name); kind.Creatable && kind.Folder != "" {
+			if kind.Creatable = kind.Creatable && isolation.Admitted(&c.cfg.Kinds.Declared(kind.Name).Traits); kind.Creatable && kind.Folder != "" {
 				kind.Folder = isolation.Root.String() + "/" + path.Base() + kind.Folder
 			}
 		}

@@ -39,26 +39,33 @@ const (
 
 var groupColumns = []model.Column{{Name: "group", Type: model.TypeString}, {Name: "role", Type: model.TypeString}}
 
-func setting(name string, initial model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: initial.Type(), Default: initial, Right: model.RightAdminister, Local: true, Description: description}
+func setting(name string, means model.Meaning, initial model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Means: means, Type: initial.Type(), Default: initial, Right: model.RightAdminister, Local: true, Description: description}
+}
+
+// traits are those of both kinds of providers.
+var traits = model.Traits{
+	Status: model.ByQuality, Sends: model.SendsNothing, Stops: "its users can no longer sign in",
+	Tenants: model.Refused, Displays: model.ShowsAll, Undo: auth.NotUndone,
 }
 
 var schema = model.Schema{
 	Kind: kindOIDC, Description: "An OpenID Connect provider through which users sign in. Its label is shown on the sign-in page.",
-	Form: oidcForm,
+	Traits: traits,
+	Form:   oidcForm,
 	Settings: []model.Setting{
-		setting(settingIssuer, model.String(""), "The provider's issuer URL, such as https://id.example.org/realms/staff."),
-		setting(settingClientID, model.String(""), "The ID of the client that is registered for this node."),
+		setting(settingIssuer, model.Plain, model.String(""), "The provider's issuer URL, such as https://id.example.org/realms/staff."),
+		setting(settingClientID, model.Plain, model.String(""), "The ID of the client that is registered for this node."),
 		{Name: settingSecret, Type: model.TypeString, Secret: true, Right: model.RightAdminister, Local: true,
 			Description: "The client's secret. A public client has none."},
-		setting(settingRedirect, model.String(""), "The console's address. Register exactly this as the client's redirect URI."),
-		setting(settingGroups, model.TableValue(&model.Table{Columns: groupColumns}),
+		setting(settingRedirect, model.Plain, model.String(""), "The console's address. Register exactly this as the client's redirect URI."),
+		setting(settingGroups, model.Plain, model.TableValue(&model.Table{Columns: groupColumns}),
 			"Which group gets which role. Users get the roles of all their groups, in this order. Without one they cannot sign in."),
-		setting(settingGroupsClaim, model.String("groups"), "The claim that lists the groups. Dots select a nested one, as in realm_access.roles."),
-		setting(settingNameClaim, model.String("preferred_username"), "The claim that names a new user. Without it, email or sub is used."),
-		setting(settingScopes, model.String("profile email"), "Scopes to request besides openid. Some providers send groups only with the scope groups."),
+		setting(settingGroupsClaim, model.Plain, model.String("groups"), "The claim that lists the groups. Dots select a nested one, as in realm_access.roles."),
+		setting(settingNameClaim, model.Plain, model.String("preferred_username"), "The claim that names a new user. Without it, email or sub is used."),
+		setting(settingScopes, model.Plain, model.String("profile email"), "Scopes to request besides openid. Some providers send groups only with the scope groups."),
 		lifetimeSetting,
-		setting(settingCA, model.String(""), "PEM certificates to trust for the provider. If empty, the system's are used."),
+		setting(settingCA, model.Plain, model.String(""), "PEM certificates to trust for the provider. If empty, the system's are used."),
 		enabledSetting,
 	},
 	Functions: []model.Function{{
@@ -70,8 +77,8 @@ var schema = model.Schema{
 
 // Settings that both kinds of provider have.
 var (
-	lifetimeSetting = setting(settingLifetime, model.Duration(12*time.Hour), "How long a session lasts, 1m to 168h. Groups are read again at the next sign-in.")
-	enabledSetting  = setting(settingEnabled, model.Bool(true), "False refuses sign-ins and ends the sessions of the provider's users.")
+	lifetimeSetting = setting(settingLifetime, model.Plain, model.Duration(12*time.Hour), "How long a session lasts, 1m to 168h. Groups are read again at the next sign-in.")
+	enabledSetting  = setting(settingEnabled, model.Plain, model.Bool(true), "False refuses sign-ins and ends the sessions of the provider's users.")
 )
 
 var everything = []access.Rule{{Pattern: model.MustPattern("/**"), Right: model.RightAdminister}}

@@ -17,10 +17,14 @@ const kindCopy = "history-copy"
 
 var copySchema = model.Schema{
 	Kind: kindCopy, Description: "Copies the history of mounted variables to this node, so that it can be read while their owners are down.",
+	Traits: model.Traits{
+		Status: model.ByServiceState, Sends: model.SendsNothing, Stops: stopsHistory,
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
+	},
 	Form: copyForm,
 	Settings: append(jobSettings(30*24*time.Hour),
-		setting("retention", model.Duration(0), "How long copied samples are stored; 0 for as long as they fit."),
-		setting("rollup_retention", model.Duration(0), "How long their hourly rollups are stored; 0 for as long as they fit.")),
+		model.Option("retention", model.Retention, model.Duration(0), "How long copied samples are stored; 0 for as long as they fit."),
+		model.Option("rollup_retention", model.Retention, model.Duration(0), "How long their hourly rollups are stored; 0 for as long as they fit.")),
 	Variables: jobVariables,
 	Functions: []model.Function{{
 		Name: "resync", Right: model.RightConfigure, Idempotent: true,

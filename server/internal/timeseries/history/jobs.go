@@ -38,11 +38,11 @@ func checkMaxSeries(n int64) error {
 
 func jobSettings(backfill time.Duration) []model.Setting {
 	return []model.Setting{
-		setting("paths", model.String("/**"), "Patterns of contexts, separated by commas."),
-		setting("variables", model.String("*"), "Names of variables, separated by commas; * stands for any text."),
-		setting("every", model.Duration(30*time.Second), "How often new samples are fetched, from 100ms to 24h."),
-		setting("backfill", model.Duration(backfill), "How far back a variable is read when it is first selected. After an outage, everything since is read."),
-		setting("max_series", model.Int64(DefaultMaxSeries), "How many variables are selected at most."),
+		model.Option("paths", model.HoldsPathList, model.String("/**"), "Patterns of contexts, separated by commas."),
+		model.Option("variables", model.Plain, model.String("*"), "Names of variables, separated by commas; * stands for any text."),
+		model.Option("every", model.Plain, model.Duration(30*time.Second), "How often new samples are fetched, from 100ms to 24h."),
+		model.Option("backfill", model.Plain, model.Duration(backfill), "How far back a variable is read when it is first selected. After an outage, everything since is read."),
+		model.Option("max_series", model.Plain, model.Int64(DefaultMaxSeries), "How many variables are selected at most."),
 	}
 }
 

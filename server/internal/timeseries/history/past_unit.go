@@ -15,14 +15,18 @@ const kindUnit = "history-unit"
 
 var unitSchema = model.Schema{
 	Kind: kindUnit, Description: "Which unit the past values of some variables really had. Reads convert them from it; nothing stored is changed.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "past values are no longer converted by it",
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
+	},
 	Form: unitForm,
 	Settings: []model.Setting{
-		setting("paths", model.String(""), "Patterns of this node's own contexts, separated by commas."),
-		setting("variables", model.String(""), "Names of variables, separated by commas; * stands for any text."),
-		setting("unit", model.String(""), "The unit that the values had, like Wh."),
-		setting("recorded_as", model.String(""), "Only the values that were recorded with this unit, or none for those without one. Empty for all."),
-		{Name: "since", Type: model.TypeTime, Right: model.RightConfigure, Description: "Only the values from this time on."},
-		{Name: "until", Type: model.TypeTime, Right: model.RightConfigure, Description: "Only the values before this time."},
+		model.Option("paths", model.HoldsPaths, model.String(""), "Patterns of this node's own contexts, separated by commas."),
+		model.Option("variables", model.Plain, model.String(""), "Names of variables, separated by commas; * stands for any text."),
+		model.Option("unit", model.Plain, model.String(""), "The unit that the values had, like Wh."),
+		model.Option("recorded_as", model.Plain, model.String(""), "Only the values that were recorded with this unit, or none for those without one. Empty for all."),
+		{Name: "since", Means: model.Plain, Type: model.TypeTime, Right: model.RightConfigure, Description: "Only the values from this time on."},
+		{Name: "until", Means: model.Plain, Type: model.TypeTime, Right: model.RightConfigure, Description: "Only the values before this time."},
 	},
 }
 

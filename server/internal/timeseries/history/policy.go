@@ -28,38 +28,45 @@ var (
 	storagePath = model.MustPath("/history/storage")
 )
 
-func setting(name string, value model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: value.Type(), Default: value, Right: model.RightConfigure, Description: description}
-}
+const stopsHistory = "history is no longer kept by it"
 
 var policySchema = model.Schema{
 	Kind: kindPolicy, Description: "How the past values of some variables are recorded. The first policy by name that matches a variable applies.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: stopsHistory,
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
+		Carried: true,
+	},
 	Form: policyForm,
 	Settings: []model.Setting{
-		setting("paths", model.String("/devices/**"), "Patterns of this node's own contexts, separated by commas."),
-		setting("variables", model.String("*"), "Names of variables, separated by commas; * stands for any text."),
-		setting("record", model.Bool(true), "Whether they are recorded."),
-		setting("interval", model.Duration(0), "Minimum time between recorded samples; 0 records all. Changes of quality are always recorded."),
-		setting("deadband", model.Float64(0), "A number is recorded only if it differs from the last recorded one by more than this; 0 records all."),
-		setting("retention", model.Duration(0), "How long samples are stored; 0 for as long as they fit."),
-		setting("rollup_retention", model.Duration(0), "How long rollups are stored, and at least as long as their samples; 0 for as long as they fit."),
-		{Name: settingSameTime, Type: model.TypeString, Right: model.RightConfigure,
+		model.Option("paths", model.HoldsPaths, model.String("/devices/**"), "Patterns of this node's own contexts, separated by commas."),
+		model.Option("variables", model.Plain, model.String("*"), "Names of variables, separated by commas; * stands for any text."),
+		model.Option("record", model.Safeguard, model.Bool(true), "Whether they are recorded."),
+		model.Option("interval", model.Plain, model.Duration(0), "Minimum time between recorded samples; 0 records all. Changes of quality are always recorded."),
+		model.Option("deadband", model.Plain, model.Float64(0), "A number is recorded only if it differs from the last recorded one by more than this; 0 records all."),
+		model.Option("retention", model.Retention, model.Duration(0), "How long samples are stored; 0 for as long as they fit."),
+		model.Option("rollup_retention", model.Retention, model.Duration(0), "How long rollups are stored, and at least as long as their samples; 0 for as long as they fit."),
+		{Name: settingSameTime, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure,
 			Description: "What another value for the time of a stored reading does: replace it, as a correction, or keep both, for senders with coarse clocks. Without a value, both are kept if they arrive within 10 seconds, and a later one replaces."},
-		setting("expect_corrections", model.Bool(false), "Whether senders replace their readings within seconds on purpose. Such readings then replace the stored ones unless same_time is keep, and raise no alert."),
-		setting("expected_interval", model.String("auto"), "How often a reading is due, like 15m, so that sums can tell when one is missing; auto learns it, and none is for irregular readings."),
-		setting(settingRoundRates, model.Bool(false), "Whether the rates that the node derives from counters are recorded with four significant digits, which saves disk space and writes. Counters, readings and live values stay exact."),
+		model.Option("expect_corrections", model.Plain, model.Bool(false), "Whether senders replace their readings within seconds on purpose. Such readings then replace the stored ones unless same_time is keep, and raise no alert."),
+		model.Option("expected_interval", model.Plain, model.String("auto"), "How often a reading is due, like 15m, so that sums can tell when one is missing; auto learns it, and none is for irregular readings."),
+		model.Option(settingRoundRates, model.Plain, model.Bool(false), "Whether the rates that the node derives from counters are recorded with four significant digits, which saves disk space and writes. Counters, readings and live values stay exact."),
 	},
 }
 
 var storageSchema = model.Schema{
 	Kind: kindStorage, Description: "Limits of this node's history. Without this context the defaults apply.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "history gets its default limits, which may delete older data",
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
+	},
 	Form: storageForm,
 	Settings: []model.Setting{
-		setting("max_bytes", model.Int64(0), "Disk budget; 0 for up to half of the disk. To stay within it, the oldest samples give way to hourly, then daily rollups."),
-		setting("max_series", model.Int64(600_000), "How many variables are recorded at a time; 0 switches recording off."),
-		setting("max_rate", model.Int64(500_000), "Samples recorded a second. Beyond it, samples are shed and show as gaps."),
-		setting("recent_bytes", model.Int64(64<<20), "Memory for a thinned copy of the last day of mounted numbers, which charts show while their owner is down; 0 switches it off."),
-		setting("backup", model.Bool(true), "Whether the backups in backup_dir include history, as far as there is space. Scheduled backups have it only once backup_dir is set."),
+		model.Option("max_bytes", model.Retention, model.Int64(0), "Disk budget; 0 for up to half of the disk. To stay within it, the oldest samples give way to hourly, then daily rollups."),
+		model.Option("max_series", model.Plain, model.Int64(600_000), "How many variables are recorded at a time; 0 switches recording off."),
+		model.Option("max_rate", model.Plain, model.Int64(500_000), "Samples recorded a second. Beyond it, samples are shed and show as gaps."),
+		model.Option("recent_bytes", model.Plain, model.Int64(64<<20), "Memory for a thinned copy of the last day of mounted numbers, which charts show while their owner is down; 0 switches it off."),
+		model.Option("backup", model.Safeguard, model.Bool(true), "Whether the backups in backup_dir include history, as far as there is space. Scheduled backups have it only once backup_dir is set."),
 	},
 }
 
@@ -81,13 +88,10 @@ var defaultPolicy = policy{Rule: archive.Rule{Record: true, KeepsPrompt: true, D
 }}
 
 func selectionOf(setting func(string) model.Value) (selection, error) {
-	p := selection{variables: controller.SplitList(setting("variables").Text())}
-	for _, text := range controller.SplitList(setting("paths").Text()) {
-		pattern, err := model.ParsePattern(text)
-		if err != nil {
-			return p, model.Errorf(model.KindInvalid, "paths: %w", err)
-		}
-		p.paths = append(p.paths, pattern)
+	paths, err := controller.ParsePatterns("paths", setting("paths").Text())
+	p := selection{paths: paths, variables: controller.SplitList(setting("variables").Text())}
+	if err != nil {
+		return p, err
 	}
 	for _, glob := range p.variables {
 		if _, err := path.Match(glob, ""); err != nil {

@@ -17,12 +17,12 @@ const kindRemoteWrite = "remote-write"
 
 var remoteWriteSchema = func() model.Schema {
 	settings := append([]model.Setting{
-		{Name: "url", Description: "Where to send, like http://metrics.example:8428/api/v1/write."},
+		{Name: "url", Means: model.HoldsAddress, Description: "Where to send, like http://metrics.example:8428/api/v1/write."},
 		{Name: "token", Secret: true, Description: "A bearer token."},
-		{Name: "username", Description: "For HTTP basic authentication, without a token."},
+		{Name: "username", Means: model.HoldsAddress, Description: "For HTTP basic authentication, without a token."},
 		{Name: "password", Secret: true, Description: "For HTTP basic authentication."},
-		{Name: "tenant", Description: "Sent as X-Scope-OrgID, for Mimir and Cortex."},
-		{Name: "ca", Description: "CA certificates in PEM to trust instead of the system's."},
+		{Name: "tenant", Means: model.HoldsAddress, Description: "Sent as X-Scope-OrgID, for Mimir and Cortex."},
+		{Name: "ca", Means: model.HoldsAddress, Description: "CA certificates in PEM to trust instead of the system's."},
 	}, jobSettings(time.Hour)...)
 	for i := range settings {
 		settings[i].Type = cmp.Or(settings[i].Type, model.TypeString)
@@ -31,7 +31,11 @@ var remoteWriteSchema = func() model.Schema {
 	return model.Schema{
 		Kind: kindRemoteWrite, Settings: settings, Variables: slices.Concat(jobVariables, senderVariables),
 		Description: "Sends the recorded numbers of own and mounted variables to a store that accepts Prometheus remote write.",
-		Form:        remoteWriteForm,
+		Traits: model.Traits{
+			Status: model.ByServiceState, Sends: model.SendsData, Stops: stopsHistory,
+			Tenants: model.Refused, Displays: model.ShowsState, Undo: model.Allowed,
+		},
+		Form: remoteWriteForm,
 	}
 }()
 

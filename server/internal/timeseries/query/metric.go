@@ -32,7 +32,7 @@ const SettingPrometheusNames = "prometheus_names"
 
 // SystemSettings declares it.
 var SystemSettings = []model.Setting{{
-	Name: SettingPrometheusNames, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
+	Name: SettingPrometheusNames, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
 	Description: "Whether scraped and pushed series have their Prometheus names and labels in queries and remote write.",
 }}
 

@@ -30,15 +30,20 @@ var folder = model.MustPath("/metrics")
 
 var schema = model.Schema{
 	Kind: kindReceiver, Description: "Accepts metrics by Prometheus remote write and OTLP from whoever may operate it.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "metrics that are sent to it are refused",
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
+		Summaries: []string{"detail"}, Pushed: true,
+	},
 	Form: form,
 	Settings: []model.Setting{
-		{Name: "max_series", Type: model.TypeInt64, Default: model.Int64(20_000), Right: model.RightConfigure, Description: "Samples of further series are rejected. Series that have ended do not count."},
-		{Name: "stale_after", Type: model.TypeDuration, Default: model.Duration(5 * time.Minute), Right: model.RightConfigure, Description: "How long a sample is valid."},
-		{Name: "forget_after", Type: model.TypeDuration, Default: model.Duration(30 * 24 * time.Hour), Right: model.RightConfigure,
+		{Name: "max_series", Means: model.Plain, Type: model.TypeInt64, Default: model.Int64(20_000), Right: model.RightConfigure, Description: "Samples of further series are rejected. Series that have ended do not count."},
+		{Name: "stale_after", Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(5 * time.Minute), Right: model.RightConfigure, Description: "How long a sample is valid."},
+		{Name: "forget_after", Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(30 * 24 * time.Hour), Right: model.RightConfigure,
 			Description: "A series without samples for so long is removed from the tree. Its history stays readable."},
-		{Name: settingStandard, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
+		{Name: settingStandard, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
 			Description: "Whether OTLP metrics get unit suffixes, scope labels and target_info, and pushed metrics their help and types."},
-		{Name: settingExtended, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
+		{Name: settingExtended, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
 			Description: "Whether deltas, native and exponential histograms, and OTLP resources with too many attributes are stored. They count against max_series."},
 	},
 	Variables: []model.Variable{

@@ -15,19 +15,9 @@ const (
 	functionTake = "take"
 )
 
-// option is a setting that needs the right to configure.
-func option(name string, defaultValue model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: defaultValue.Type(), Default: defaultValue, Right: model.RightConfigure, Description: description}
-}
-
-// text is an option without a default.
-func text(name, description string) model.Setting {
-	return model.Setting{Name: name, Type: model.TypeString, Right: model.RightConfigure, Description: description}
-}
-
 // destination is a setting that decides who can read tickets, or how their text is interpreted.
 func destination(name, description string) model.Setting {
-	return model.Setting{Name: name, Type: model.TypeString, Right: model.RightAdminister, Description: description}
+	return model.Setting{Name: name, Means: model.HoldsAddress, Type: model.TypeString, Right: model.RightAdminister, Description: description}
 }
 
 // address is a setting that decides where the secrets go.
@@ -45,6 +35,11 @@ func secret(name, description string) model.Setting {
 
 var schema = model.Schema{
 	Kind: kindDesk, Description: "Keeps one ticket for each incident in ServiceNow, Jira Service Management, Zammad or Redmine, and reads its changes back.",
+	Traits: model.Traits{
+		Status: model.ByServiceState, Sends: model.SendsData, Stops: "its notifications are no longer sent",
+		Tenants: model.Refused, Displays: model.ShowsState, Undo: model.Allowed,
+		Alerting: true,
+	},
 	Form: form,
 	Settings: slices.Concat([]model.Setting{
 		address("preset", "The product: servicenow, jira, zammad or redmine."),
@@ -60,23 +55,23 @@ var schema = model.Schema{
 		destination("markup", "Redmine's text formatting: textile or markdown. Empty is safe in both, but shows two stray lines."),
 		destination("console_url", "The console's address for links in tickets, or none. Empty is this node's."),
 
-		option("automatic", model.Bool(true), "If false, only incidents that are handed over get a ticket."),
-		text("severity", "The minimum severity: debug, info, notice, warning, error or critical. Empty is all."),
-		text("paths", "Patterns of where incidents live or have an alert, separated by commas. A path without * includes all below it. Empty is all."),
-		option("mounted", model.Bool(true), "Whether incidents of the nodes below get a ticket too."),
+		model.Option("automatic", model.Plain, model.Bool(true), "If false, only incidents that are handed over get a ticket."),
+		model.TextOption("severity", model.Plain, "The minimum severity: debug, info, notice, warning, error or critical. Empty is all."),
+		model.TextOption("paths", model.HoldsPathList|model.HoldsSubtrees, "Patterns of where incidents live or have an alert, separated by commas. A path without * includes all below it. Empty is all."),
+		model.Option("mounted", model.Plain, model.Bool(true), "Whether incidents of the nodes below get a ticket too."),
 
-		text("status_open", "Statuses that mean open, separated by commas. The first reopens a ticket. Empty is the preset's."),
-		text("status_acknowledged", "Statuses that mean acknowledged, or none. Empty is the preset's."),
-		text("status_mitigated", "Statuses that mean mitigated. Empty is none."),
-		text("status_resolved", "Statuses that mean done. The first resolves a ticket. Empty is the preset's."),
-		text("status_cancelled", "Statuses, and Jira's resolutions, that end a ticket without a repair; or none. Empty is the preset's."),
-		text("priorities", "The priority from each severity up, like critical=Urgent, warning=Normal; or none. Empty is the preset's."),
+		model.TextOption("status_open", model.Plain, "Statuses that mean open, separated by commas. The first reopens a ticket. Empty is the preset's."),
+		model.TextOption("status_acknowledged", model.Plain, "Statuses that mean acknowledged, or none. Empty is the preset's."),
+		model.TextOption("status_mitigated", model.Plain, "Statuses that mean mitigated. Empty is none."),
+		model.TextOption("status_resolved", model.Plain, "Statuses that mean done. The first resolves a ticket. Empty is the preset's."),
+		model.TextOption("status_cancelled", model.Plain, "Statuses, and Jira's resolutions, that end a ticket without a repair; or none. Empty is the preset's."),
+		model.TextOption("priorities", model.Plain, "The priority from each severity up, like critical=Urgent, warning=Normal; or none. Empty is the preset's."),
 
-		option("poll_interval", model.Duration(30*time.Second), "How often the ticket of an unresolved incident is read, 1s to 1h."),
-		option("comment_interval", model.Duration(30*time.Second), "The minimum time between comments on a ticket, 0s to 1h. Alerts alone wait ten times as long."),
-		option("search_lag", model.Duration(5*time.Minute), "How long the desk may take to show a write, 1s to 1h. One with an unknown outcome is not repeated sooner."),
-		option("timeout", model.Duration(30*time.Second), "How long one request may take, 100ms to 1h."),
-		option("enabled", model.Bool(true), "False pauses the desk. It keeps its tickets, and catches up later."),
+		model.Option("poll_interval", model.Plain, model.Duration(30*time.Second), "How often the ticket of an unresolved incident is read, 1s to 1h."),
+		model.Option("comment_interval", model.Plain, model.Duration(30*time.Second), "The minimum time between comments on a ticket, 0s to 1h. Alerts alone wait ten times as long."),
+		model.Option("search_lag", model.Plain, model.Duration(5*time.Minute), "How long the desk may take to show a write, 1s to 1h. One with an unknown outcome is not repeated sooner."),
+		model.Option("timeout", model.Plain, model.Duration(30*time.Second), "How long one request may take, 100ms to 1h."),
+		model.Option("enabled", model.Plain, model.Bool(true), "False pauses the desk. It keeps its tickets, and catches up later."),
 	}, runas.Settings),
 	Variables: []model.Variable{
 		{Name: "state", Type: model.TypeString, Description: "starting, ok, failing or disabled."},

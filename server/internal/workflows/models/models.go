@@ -34,14 +34,18 @@ var root = model.MustPath("/models")
 // schema is what a model is created with. Each model is then rebound to one that has its variables.
 var schema = model.Schema{
 	Kind: kind, Description: "Computes variables from other variables, own or mounted.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "its variables are no longer computed",
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
+	},
 	Form: form,
 	Settings: slices.Concat([]model.Setting{
 		{
-			Name: settingFormulas, Type: model.TypeString, Right: model.RightConfigure,
+			Name: settingFormulas, Means: model.HoldsCode, Type: model.TypeString, Right: model.RightConfigure,
 			Description: `One variable a line, like power [kW] = sum(values("/devices/*:power")) / 1000. Inputs are read with value, text, values, good and promql.`,
 		},
-		{Name: settingInterval, Type: model.TypeDuration, Default: model.Duration(5 * time.Second), Right: model.RightConfigure, Description: "How often it is computed, 100ms to 24h."},
-		{Name: settingEnabled, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "False stops computing."},
+		{Name: settingInterval, Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(5 * time.Second), Right: model.RightConfigure, Description: "How often it is computed, 100ms to 24h."},
+		{Name: settingEnabled, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "False stops computing."},
 	}, runas.Settings, recordSettings),
 	Variables: []model.Variable{{Name: variableProblem, Type: model.TypeString, Description: "Why a formula cannot be evaluated; empty if all can."}},
 }

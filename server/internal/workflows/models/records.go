@@ -27,12 +27,12 @@ var recordColumns = []model.Column{{Name: "name", Type: model.TypeString}, {Name
 
 var recordSettings = []model.Setting{
 	{
-		Name: settingRecords, Type: model.TypeTable, Default: model.TableValue(&model.Table{Columns: recordColumns}), Right: model.RightConfigure,
+		Name: settingRecords, Means: model.HoldsCode, Type: model.TypeTable, Default: model.TableValue(&model.Table{Columns: recordColumns}), Right: model.RightConfigure,
 		Description: `Instead of formulas: Prometheus recording rules, evaluated in order. Each has a metric's name, a query, and labels to add like env="prod".`,
 	},
-	{Name: settingReceiver, Type: model.TypeString, Right: model.RightConfigure, Description: "With records: the metrics-receiver that stores their series."},
-	{Name: series.SettingGroup, Type: model.TypeString, Right: model.RightConfigure, Description: "With records: the rule group under which the Prometheus API lists them."},
-	{Name: series.SettingOffset, Type: model.TypeDuration, Default: model.Duration(0), Right: model.RightConfigure, Description: "With records: how far in the past they are evaluated, up to 1h."},
+	{Name: settingReceiver, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "With records: the metrics-receiver that stores their series."},
+	{Name: series.SettingGroup, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "With records: the rule group under which the Prometheus API lists them."},
+	{Name: series.SettingOffset, Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(0), Right: model.RightConfigure, Description: "With records: how far in the past they are evaluated, up to 1h."},
 }
 
 // Receivers stores series that have labels and their own times.

@@ -51,13 +51,9 @@ const (
 	functionPurge   = "purge"
 )
 
-func option(name string, defaultValue model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: defaultValue.Type(), Default: defaultValue, Right: model.RightConfigure, Description: description}
-}
-
 // destination is a setting that decides where messages go or who can read them on the way.
 func destination(name string, secret bool, description string) model.Setting {
-	return model.Setting{Name: name, Type: model.TypeString, Right: model.RightAdminister, Secret: secret, Description: description}
+	return model.Setting{Name: name, Means: model.HoldsAddress, Type: model.TypeString, Right: model.RightAdminister, Secret: secret, Description: description}
 }
 
 func optional(name string, t model.Type, description string) model.Field {
@@ -83,21 +79,26 @@ var (
 // again when the reservation expires.
 var schema = model.Schema{
 	Kind: Kind, Description: "A durable first-in, first-out queue of text messages.",
+	Traits: model.Traits{
+		Status: model.ByServiceState, Sends: model.SendsData, Stops: "the messages in it are deleted",
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
+		Quoting: []string{"detail"},
+	},
 	Form: form,
 	Settings: []model.Setting{
-		option(settingReserveTimeout, model.Duration(30*time.Second), "How long a taken message stays reserved before it is delivered again, 100ms to 12h."),
-		option(settingMaxAttempts, model.Int64(10), "After this many failed deliveries a message becomes a dead letter. 0 is unlimited."),
-		option(settingOrdered, model.Bool(false), "If true, no message is delivered while an earlier one is reserved or delayed."),
-		option(settingDedupWindow, model.Duration(10*time.Minute), "How long a deduplication ID is remembered, 1s to 168h."),
-		option(settingMaxMessages, model.Int64(100_000), "Puts are refused beyond this many messages, including dead letters. At most 1,000,000."),
-		{Name: settingMaxBytes, Type: model.TypeInt64, Unit: "B", Default: model.Int64(256 << 20), Right: model.RightConfigure,
+		model.Option(settingReserveTimeout, model.Plain, model.Duration(30*time.Second), "How long a taken message stays reserved before it is delivered again, 100ms to 12h."),
+		model.Option(settingMaxAttempts, model.Plain, model.Int64(10), "After this many failed deliveries a message becomes a dead letter. 0 is unlimited."),
+		model.Option(settingOrdered, model.Plain, model.Bool(false), "If true, no message is delivered while an earlier one is reserved or delayed."),
+		model.Option(settingDedupWindow, model.Plain, model.Duration(10*time.Minute), "How long a deduplication ID is remembered, 1s to 168h."),
+		model.Option(settingMaxMessages, model.Plain, model.Int64(100_000), "Puts are refused beyond this many messages, including dead letters. At most 1,000,000."),
+		{Name: settingMaxBytes, Means: model.Plain, Type: model.TypeInt64, Unit: "B", Default: model.Int64(256 << 20), Right: model.RightConfigure,
 			Description: "Puts are refused beyond this size of all bodies. At most 4 GiB."},
 		destination(settingPushURL, false, "If set, each message is posted to this http:// or https:// address. Everyone who may view the queue can read the address."),
-		option(settingPushContentType, model.String("text/plain; charset=utf-8"), "The Content-Type of pushed messages."),
+		model.Option(settingPushContentType, model.Plain, model.String("text/plain; charset=utf-8"), "The Content-Type of pushed messages."),
 		destination(settingPushHeaders, true, "Further headers, such as Authorization, one Name: value a line."),
 		destination(settingPushSigningKey, true, "Signs each push with HMAC-SHA256, as the Standard Webhooks specification describes."),
 		destination(settingPushCA, false, "Certificates to trust instead of the system's, as PEM."),
-		option(settingPushTimeout, model.Duration(10*time.Second), "How long one push may take, 100ms to 5m."),
+		model.Option(settingPushTimeout, model.Plain, model.Duration(10*time.Second), "How long one push may take, 100ms to 5m."),
 	},
 	// In the order of queue.variableValues.
 	Variables: []model.Variable{

@@ -41,16 +41,16 @@ const (
 // settings gives the value of a setting by its name.
 type settings = func(name string) model.Value
 
-func setting(name string, value model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: value.Type(), Default: value, Right: model.RightAdminister, Description: description}
+func setting(name string, means model.Meaning, value model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Means: means, Type: value.Type(), Default: value, Right: model.RightAdminister, Description: description}
 }
 
-func text(name, description string) model.Setting {
-	return model.Setting{Name: name, Type: model.TypeString, Right: model.RightAdminister, Description: description}
+func text(name string, means model.Meaning, description string) model.Setting {
+	return model.Setting{Name: name, Means: means, Type: model.TypeString, Right: model.RightAdminister, Description: description}
 }
 
 func secret(name, description string) model.Setting {
-	s := text(name, description)
+	s := text(name, model.Plain, description)
 	s.Secret = true
 	return s
 }
@@ -58,29 +58,33 @@ func secret(name, description string) model.Setting {
 // Only enabled can be set with the right configure. All other settings decide what leaves the node, or
 // where its secrets go, so they need administer, and whoever sets one becomes the author.
 var commonSettings = []model.Setting{
-	setting("data", model.String(dataEvents), "What is sent: events, alerts, history or alert-log. It cannot be changed later."),
-	setting("start", model.String("oldest"), "Where a new sink begins: oldest or now. It cannot be changed later."),
-	text("path", "Events and alerts: only those of contexts at or below this path."),
-	text("where", `Events and alerts: only those that meet this CEL condition, like severity >= warning.`),
-	setting("paths", model.String("/**"), "History: patterns of contexts, separated by commas."),
-	setting("variables", model.String("*"), "History: names of variables, separated by commas; * stands for any text."),
-	setting("max_series", model.Int64(history.DefaultMaxSeries), "History: how many variables are selected at most."),
-	{Name: "every", Type: model.TypeDuration, Right: model.RightAdminister, Description: "How often new records are sent, 100ms to 24h. By default 1s, for history 30s, and for Parquet files 5m."},
-	{Name: "enabled", Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "False pauses the sink. It keeps its position."},
+	setting("data", model.Plain, model.String(dataEvents), "What is sent: events, alerts, history or alert-log. It cannot be changed later."),
+	setting("start", model.Plain, model.String("oldest"), "Where a new sink begins: oldest or now. It cannot be changed later."),
+	text("path", model.HoldsSubtrees, "Events and alerts: only those of contexts at or below this path."),
+	text("where", model.HoldsCode, `Events and alerts: only those that meet this CEL condition, like severity >= warning.`),
+	setting("paths", model.HoldsPathList, model.String("/**"), "History: patterns of contexts, separated by commas."),
+	setting("variables", model.Plain, model.String("*"), "History: names of variables, separated by commas; * stands for any text."),
+	setting("max_series", model.Plain, model.Int64(history.DefaultMaxSeries), "History: how many variables are selected at most."),
+	{Name: "every", Means: model.Plain, Type: model.TypeDuration, Right: model.RightAdminister, Description: "How often new records are sent, 100ms to 24h. By default 1s, for history 30s, and for Parquet files 5m."},
+	{Name: "enabled", Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "False pauses the sink. It keeps its position."},
 }
 
 var serverSettings = []model.Setting{
-	text("address", "HOST:PORT, or several separated by commas."),
-	setting("tls", model.Bool(true), "Whether the connection is encrypted and the server's certificate verified."),
-	text("username", "The user to sign in as."),
+	text("address", model.HoldsAddress, "HOST:PORT, or several separated by commas."),
+	setting("tls", model.Safeguard, model.Bool(true), "Whether the connection is encrypted and the server's certificate verified."),
+	text("username", model.HoldsAddress, "The user to sign in as."),
 	secret("password", "The user's password."),
-	text("ca", "CA certificates in PEM to trust instead of the system's."),
-	text("certificate", "A client certificate in PEM."),
+	text("ca", model.Plain, "CA certificates in PEM to trust instead of the system's."),
+	text("certificate", model.Plain, "A client certificate in PEM."),
 	secret("key", "The client certificate's private key in PEM."),
 }
 
 func schemaOf(kind, description string, form model.Form, own ...[]model.Setting) model.Schema {
 	schema := model.Schema{Kind: kind, Description: description, Variables: variables, Settings: slices.Concat(slices.Concat(own...), commonSettings, runas.Settings)}
+	schema.Traits = model.Traits{
+		Status: model.ByServiceState, Sends: model.SendsData, Stops: "its records are no longer sent",
+		Tenants: model.Refused, Displays: model.ShowsState, Undo: model.Allowed,
+	}
 	schema.Form = slices.Concat(form, commonForm)
 	if kind != kindParquet { // files refuse no record
 		schema.Functions = functions
@@ -90,20 +94,20 @@ func schemaOf(kind, description string, form model.Form, own ...[]model.Setting)
 
 var schemas = []model.Schema{
 	schemaOf(kindPostgres, "Inserts events, alerts or history into a PostgreSQL table, each exactly once.", postgresForm, serverSettings, []model.Setting{
-		setting("database", model.String("banyan"), "The database, which must exist."),
-		text("table", "NAME or SCHEMA.NAME; it is created if missing. By default banyan_events, banyan_alerts and so on."),
+		setting("database", model.HoldsAddress, model.String("banyan"), "The database, which must exist."),
+		text("table", model.HoldsAddress, "NAME or SCHEMA.NAME; it is created if missing. By default banyan_events, banyan_alerts and so on."),
 	}),
 	schemaOf(kindKafka, "Sends events, alerts or history to a Kafka topic, as JSON.", kafkaForm, serverSettings, []model.Setting{
-		text("topic", "By default banyan.events, banyan.alerts and so on."),
-		setting("mechanism", model.String("scram-sha-512"), "SASL mechanism, used with a username: scram-sha-512, scram-sha-256 or plain."),
+		text("topic", model.HoldsAddress, "By default banyan.events, banyan.alerts and so on."),
+		setting("mechanism", model.Plain, model.String("scram-sha-512"), "SASL mechanism, used with a username: scram-sha-512, scram-sha-256 or plain."),
 	}),
 	schemaOf(kindNATS, "Sends events, alerts or history to a NATS JetStream stream, as JSON.", natsForm, serverSettings, []model.Setting{
-		text("subject", "A stream must take it. By default banyan.events, banyan.alerts and so on."),
+		text("subject", model.HoldsAddress, "A stream must take it. By default banyan.events, banyan.alerts and so on."),
 		secret("token", "A token, instead of username and password."),
 		secret("credentials", "The content of a .creds file, instead of username and password."),
 	}),
 	schemaOf(kindParquet, "Writes events, alerts or history to Parquet files on the node's host.", parquetForm, []model.Setting{{
-		Name: "directory", Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "An existing directory of the node's host.",
+		Name: "directory", Means: model.HoldsAddress, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "An existing directory of the node's host.",
 	}}),
 }
 

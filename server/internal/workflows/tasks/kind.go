@@ -41,14 +41,6 @@ const (
 	functionSystemTest = "test_task"
 )
 
-func option(name string, defaultValue model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: defaultValue.Type(), Default: defaultValue, Right: model.RightConfigure, Description: description}
-}
-
-func text(name, description string) model.Setting {
-	return model.Setting{Name: name, Type: model.TypeString, Right: model.RightConfigure, Description: description}
-}
-
 func field(name string, t model.Type, description string) model.Field {
 	return model.Field{Name: name, Type: t, Description: description, Optional: true}
 }
@@ -75,25 +67,29 @@ var SystemFunctions = []model.Function{{
 
 var schema = model.Schema{
 	Kind: kind, Description: "Runs a Starlark script on request, on a schedule, or for events, alerts or queue messages.",
+	Traits: model.Traits{
+		Status: model.ByServiceState, Sends: model.SendsNothing, Stops: "it no longer runs",
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
+	},
 	Form: form,
 	Settings: slices.Concat([]model.Setting{
-		text(settingScript, "Starlark, a dialect of Python. It can use get, read, find, set, call, history, query, emit and put."),
-		text(settingSchedule, "A cron expression like 0 6 * * mon, or an interval like @every 30s."),
-		option(settingTimezone, model.String("Local"), "The time zone of the schedule, like Europe/Berlin. Local is the node's."),
-		option(settingCatchUp, model.Duration(5*time.Minute), "How late a scheduled run may still start after an outage, 1m to 720h."),
-		text(settingOnEvent, `Runs for each event that matches this CEL condition, like severity >= error && path.below("/devices").`),
-		text(settingOnAlert, "Runs when an alert is raised by these definitions: patterns like /alerts/hot or /**, separated by commas."),
-		text(settingOnClear, "Runs when an alert of these definitions clears."),
-		text(settingQueue, "Runs for each message of the queue at this path, and acknowledges it on success."),
-		option(settingShared, model.Bool(false), "Lets everyone who may operate the task run it with its author's rights and see the result."),
-		option(settingTimeout, model.Duration(30*time.Second), "The time limit of one attempt, 100ms to 1h."),
-		option(settingMemory, model.Int64(64), "The memory limit of one attempt in MiB, 16 to 1024."),
-		option(settingConcurrency, model.Int64(1), "How many runs execute at once, 1 to 4."),
-		option(settingRateLimit, model.Int64(600), "How many attempts start in a minute at most. Further ones wait."),
-		option(settingRetries, model.Int64(0), "How often a failed or interrupted run is repeated, 0 to 20. A queue has its own limit."),
-		option(settingRetryDelay, model.Duration(10*time.Second), "The pause before the first retry. It doubles each time, up to an hour."),
-		option(settingKeepRuns, model.Int64(100), "How many finished runs are stored, 1 to 1000."),
-		option(settingEnabled, model.Bool(true), "False cancels all runs and ignores triggers."),
+		model.TextOption(settingScript, model.HoldsCode|model.Commands, "Starlark, a dialect of Python. It can use get, read, find, set, call, history, query, emit and put."),
+		model.TextOption(settingSchedule, model.Plain, "A cron expression like 0 6 * * mon, or an interval like @every 30s."),
+		model.Option(settingTimezone, model.Plain, model.String("Local"), "The time zone of the schedule, like Europe/Berlin. Local is the node's."),
+		model.Option(settingCatchUp, model.Plain, model.Duration(5*time.Minute), "How late a scheduled run may still start after an outage, 1m to 720h."),
+		model.TextOption(settingOnEvent, model.HoldsCode, `Runs for each event that matches this CEL condition, like severity >= error && path.below("/devices").`),
+		model.TextOption(settingOnAlert, model.HoldsPathList, "Runs when an alert is raised by these definitions: patterns like /alerts/hot or /**, separated by commas."),
+		model.TextOption(settingOnClear, model.HoldsPathList, "Runs when an alert of these definitions clears."),
+		model.TextOption(settingQueue, model.Plain, "Runs for each message of the queue at this path, and acknowledges it on success."),
+		model.Option(settingShared, model.Risk, model.Bool(false), "Lets everyone who may operate the task run it with its author's rights and see the result."),
+		model.Option(settingTimeout, model.Plain, model.Duration(30*time.Second), "The time limit of one attempt, 100ms to 1h."),
+		model.Option(settingMemory, model.Plain, model.Int64(64), "The memory limit of one attempt in MiB, 16 to 1024."),
+		model.Option(settingConcurrency, model.Plain, model.Int64(1), "How many runs execute at once, 1 to 4."),
+		model.Option(settingRateLimit, model.Plain, model.Int64(600), "How many attempts start in a minute at most. Further ones wait."),
+		model.Option(settingRetries, model.Plain, model.Int64(0), "How often a failed or interrupted run is repeated, 0 to 20. A queue has its own limit."),
+		model.Option(settingRetryDelay, model.Plain, model.Duration(10*time.Second), "The pause before the first retry. It doubles each time, up to an hour."),
+		model.Option(settingKeepRuns, model.Retention|model.Describes, model.Int64(100), "How many finished runs are stored, 1 to 1000."),
+		model.Option(settingEnabled, model.Plain, model.Bool(true), "False cancels all runs and ignores triggers."),
 	}, runas.Settings),
 	Variables: []model.Variable{
 		{Name: "state", Type: model.TypeString, Description: "idle (it has not run), ok, failing or disabled."},

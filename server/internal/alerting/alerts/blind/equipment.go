@@ -27,9 +27,6 @@ const (
 	reappearWithin = 2 * time.Minute
 )
 
-// PushingKinds are the sources whose values are pushed, and so stay unchanged when nothing arrives.
-var PushingKinds = []string{"amqp", "mqtt", "mqtt-broker", "push", kindReceiver}
-
 // equipment is what one alert is about: a device, one of the many MQTT devices of a broker, a metrics
 // receiver or a model.
 type equipment struct {
@@ -117,11 +114,8 @@ func sourceOf(t *tree.Tree, path model.Path) (tree.Context, bool) {
 
 // isPushed reports whether a variable is sent by its source's equipment, rather than polled or counted.
 func (m *Monitor) isPushed(source *tree.Context, at model.Address) bool {
-	if !slices.Contains(PushingKinds, source.Schema.Kind) {
-		return false
-	}
-	declared := m.Kinds[source.Schema.Kind].Schema
-	return at.Path != source.Path || declared != nil && declared.VariableIndex(at.Name) < 0
+	declared := m.Kinds.Declared(source.Schema.Kind)
+	return declared.Traits.Pushed && (at.Path != source.Path || declared.VariableIndex(at.Name) < 0)
 }
 
 // IsPushed reports whether a variable stays as it is when its sender dies.

@@ -59,15 +59,16 @@ const linkDown = `value in ["connecting", "starting", "stale", "stalled", "refus
 // LinkDownStates are the states in linkDown.
 var LinkDownStates = []string{"connecting", "starting", "stale", "stalled", "refused"}
 
-// ChannelKinds are the kinds of package notify that deliver notifications.
-var ChannelKinds = []string{"webhook", "email", "alertmanager", "xmpp", "heartbeat"}
-
-// ReportKinds are the kinds of package reports that have a schedule.
-var ReportKinds = []string{"table", "availability-report", "alert-report", "consumption-report", "query-report"}
+// These kinds are named in conditions that nodes have stored, so a further one needs a migration. A test
+// compares them with the traits of all kinds.
+var (
+	channelKinds = []string{"webhook", "email", "alertmanager", "xmpp", "heartbeat"}
+	reportKinds  = []string{"table", "availability-report", "alert-report", "consumption-report", "query-report"}
+)
 
 // Kinds lists, by built-in definition, the only kinds for which its condition can hold. Other
 // contexts need not be watched.
-var Kinds = map[string][]string{"channel-failing": ChannelKinds, "route-failing": {"route"}, "report-failing": ReportKinds}
+var Kinds = map[string][]string{"channel-failing": channelKinds, "route-failing": {"route"}, "report-failing": reportKinds}
 
 // Definitions are the definitions that every node has. They apply only to the node's own contexts,
 // since a mounted node raises these alerts itself. Their delays outlast a restart of the peer.
@@ -186,7 +187,7 @@ var Definitions = map[string]map[string]model.Value{
 		"message": model.String("{path} cannot be evaluated: {value}"), "delay": model.Duration(time.Minute), "close_after": model.Duration(0),
 	},
 	"channel-failing": {
-		"watch": model.String("/**:state"), "when": model.String(`value == "failing" && kind in ["` + strings.Join(ChannelKinds, `", "`) + `"]`),
+		"watch": model.String("/**:state"), "when": model.String(`value == "failing" && kind in ["` + strings.Join(channelKinds, `", "`) + `"]`),
 		"severity": model.String("critical"), "message": model.String("the channel {path} cannot deliver notifications: {vars.detail}"),
 		"delay": model.Duration(30 * time.Second), "close_after": model.Duration(0),
 	},
@@ -220,7 +221,7 @@ var Definitions = map[string]map[string]model.Value{
 	},
 	// Its delay outlasts greylisting.
 	"report-failing": {
-		"watch": model.String("/**:state"), "when": model.String(`value == "failing" && kind in ["` + strings.Join(ReportKinds, `", "`) + `"]`),
+		"watch": model.String("/**:state"), "when": model.String(`value == "failing" && kind in ["` + strings.Join(reportKinds, `", "`) + `"]`),
 		"message": model.String("the report {path} is not delivered: {vars.detail}"), "delay": model.Duration(30 * time.Minute), "close_after": model.Duration(0),
 	},
 	// The node's own entries about a full disk are left to disk-full, which also clears.

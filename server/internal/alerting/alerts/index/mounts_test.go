@@ -12,7 +12,7 @@ import (
 )
 
 func indexWithMounts(count int) *Index {
-	env := controller.Env{Subjects: subjects.New()}
+	env := controller.Env{Subjects: subjects.New(controller.Kinds{})}
 	env.Tree = tree.New(tree.Config{Observer: env.Subjects})
 	schema := &model.Schema{Kind: controller.KindMount, Settings: []model.Setting{{Name: controller.SettingPath, Type: model.TypeString}}}
 	for i := range count {

@@ -37,15 +37,15 @@ var pairColumns = []model.Column{{Name: "name", Type: model.TypeString}, {Name: 
 
 // AlertingSettings are those of a Prometheus alerting rule.
 var AlertingSettings = []model.Setting{
-	{Name: SettingAlertName, Type: model.TypeString, Right: model.RightConfigure, Description: "Makes a definition on a query a Prometheus alerting rule of this name."},
-	{Name: SettingGroup, Type: model.TypeString, Right: model.RightConfigure, Description: "The rule group under which the Prometheus API lists it."},
-	{Name: SettingOffset, Type: model.TypeDuration, Default: model.Duration(0), Right: model.RightConfigure, Description: "With alertname: how far in the past the query is evaluated, up to 1h."},
+	{Name: SettingAlertName, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "Makes a definition on a query a Prometheus alerting rule of this name."},
+	{Name: SettingGroup, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "The rule group under which the Prometheus API lists it."},
+	{Name: SettingOffset, Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(0), Right: model.RightConfigure, Description: "With alertname: how far in the past the query is evaluated, up to 1h."},
 	{
-		Name: SettingLabels, Type: model.TypeTable, Default: model.TableValue(&model.Table{Columns: pairColumns}), Right: model.RightConfigure,
+		Name: SettingLabels, Means: model.Plain, Type: model.TypeTable, Default: model.TableValue(&model.Table{Columns: pairColumns}), Right: model.RightConfigure,
 		Description: "With alertname: labels to add to its alerts. Values are Prometheus templates.",
 	},
 	{
-		Name: SettingAnnotations, Type: model.TypeTable, Default: model.TableValue(&model.Table{Columns: pairColumns}), Right: model.RightConfigure,
+		Name: SettingAnnotations, Means: model.Describes, Type: model.TypeTable, Default: model.TableValue(&model.Table{Columns: pairColumns}), Right: model.RightConfigure,
 		Description: "With alertname: Prometheus templates for summary, description, runbook_url and other texts.",
 	},
 }

@@ -40,16 +40,16 @@ const (
 // Settings are those of a definition on a query.
 var Settings = []model.Setting{
 	{
-		Name: SettingQuery, Type: model.TypeString, Right: model.RightConfigure,
+		Name: SettingQuery, Means: model.HoldsCode, Type: model.TypeString, Right: model.RightConfigure,
 		Description: "Instead of watch: PromQL, like avg_over_time(temperature[1h]) > 80. Each series of the result is an alert, unless when or baseline decides.",
 	},
-	{Name: settingEvery, Type: model.TypeDuration, Default: model.Duration(30 * time.Second), Right: model.RightConfigure, Description: "How often the query runs, 1s to 24h."},
+	{Name: settingEvery, Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(30 * time.Second), Right: model.RightConfigure, Description: "How often the query runs, 1s to 24h."},
 	{
-		Name: SettingBaseline, Type: model.TypeDuration, Default: model.Duration(0), Right: model.RightConfigure,
+		Name: SettingBaseline, Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(0), Right: model.RightConfigure,
 		Description: "A season such as 24h or 168h: raises the alert when a series of the query is unusual for this time of it. 0 is off.",
 	},
 	{
-		Name: settingTolerance, Type: model.TypeFloat64, Default: model.Float64(5), Right: model.RightConfigure,
+		Name: settingTolerance, Means: model.Plain, Type: model.TypeFloat64, Default: model.Float64(5), Right: model.RightConfigure,
 		Description: "How many standard deviations from the baseline are still normal.",
 	},
 }

@@ -81,10 +81,10 @@ func Settings() (all []model.Setting) {
 		})
 	}
 	return append(all, model.Setting{
-		Name: SettingQuietHours, Type: model.TypeString, Right: model.RightAdminister,
+		Name: SettingQuietHours, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister,
 		Description: "When notifications wait unless the user is on call, like 22:00-07:00; sat,sun. Empty is never.",
 	}, model.Setting{
-		Name: SettingTimezone, Type: model.TypeString, Right: model.RightAdminister,
+		Name: SettingTimezone, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister,
 		Description: "The time zone of quiet_hours, like Europe/Berlin. Without it, the node's is stored.",
 	})
 }

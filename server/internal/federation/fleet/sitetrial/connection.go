@@ -6,10 +6,8 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
-	"strings"
 
 	"banyan/access"
-	"banyan/devices"
 	"banyan/internal/batchid"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
@@ -17,16 +15,6 @@ import (
 	"banyan/server/internal/federation/fleet/trial"
 	"banyan/tree"
 )
-
-// connectionSettings are the settings that define how a device is reached, in any driver. Secrets
-// count too, and so does every setting that decides where they are sent, because an old secret must
-// never go to a new address.
-var connectionSettings = strings.Fields(`
-	address url host server socket proxy parent timeout request_timeout retries family transport
-	user username proxy_username psk_identity client_id context_name mechanism
-	version mqtt_version http2 auth_protocol priv_protocol security security_policy server_fingerprint
-	tls starttls ca server_name server_subject client_certificate insecure_skip_verify legacy_tls
-	unit framing serial_device serial_parameters instance network mac bbmd`)
 
 // settingsOf returns the settings that are set on a context, with its secrets in plaintext.
 func (t *Trials) settingsOf(ctx context.Context, c *tree.Context) (map[string]model.Typed, error) {
@@ -51,16 +39,14 @@ func (t *Trials) settingsOf(ctx context.Context, c *tree.Context) (map[string]mo
 }
 
 // connectionIn returns the connection settings among all those of a device. Other contexts have none.
+// Secrets count too, and so does every setting that decides where they are sent, because an old secret
+// must never go to a new address.
 func (t *Trials) connectionIn(c *tree.Context, all map[string]model.Typed) map[string]model.Typed {
-	driver, names := t.drivers[c.Schema.Kind], connectionSettings
-	if confidant, ok := driver.(devices.Confidant); ok {
-		names = slices.Concat(names, confidant.SecretsGoBy())
-	}
-
+	declared := t.cfg.Kinds.Declared(c.Schema.Kind)
 	var found map[string]model.Typed
 	for name, v := range all {
-		connects := slices.Contains(names, name) || c.Schema.Settings[c.Schema.SettingIndex(name)].Secret
-		if driver == nil || !connects {
+		connects := declared.Declared(name).Means.Has(model.Connects) || c.Schema.Settings[c.Schema.SettingIndex(name)].Secret
+		if declared.Traits.Status != model.ByDeviceState || !connects {
 			continue
 		}
 		if found == nil {

@@ -39,8 +39,9 @@ func optional(name, description string) model.Field {
 
 var folderSchema = model.Schema{
 	Kind: access.KindIncidents, Description: "The incidents that live at this node.",
+	Traits: model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed},
 	Settings: []model.Setting{{
-		Name: settingRetention, Type: model.TypeDuration, Default: model.Duration(defaultRetention), Right: model.RightConfigure,
+		Name: settingRetention, Means: model.Retention, Type: model.TypeDuration, Default: model.Duration(defaultRetention), Right: model.RightConfigure,
 		Description: "How long a resolved incident is kept after its last entry; at least 1h.",
 	}},
 	Functions: []model.Function{{
@@ -58,12 +59,20 @@ var folderSchema = model.Schema{
 }
 
 var writtenByNode = []model.Setting{
-	{Name: index.SettingRecord, Type: model.TypeString, Right: model.RightConfigure, Description: "Written by the node: its content as JSON."},
-	{Name: subjects.SettingAbout, Type: model.TypeString, Right: model.RightConfigure, Description: "Written by the node: what a reader must be allowed to see."},
+	{Name: index.SettingRecord, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "Written by the node: its content as JSON."},
+	{Name: subjects.SettingAbout, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "Written by the node: what a reader must be allowed to see."},
+}
+
+// recordTraits are those of incidents and their entries, whose raw records may quote any text.
+var recordTraits = model.Traits{
+	Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing,
+	Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
+	Quoting: []string{"record"},
 }
 
 var incidentSchema = model.Schema{
 	Kind: access.KindIncident, Description: "An incident. Use the incidents API or banyan incidents to read it and act on it.", Settings: writtenByNode,
+	Traits: recordTraits,
 	Functions: []model.Function{
 		{
 			Name: FunctionAdd, Right: model.RightOperate, Idempotent: true, Description: "Adds an entry to the timeline.",
@@ -81,7 +90,10 @@ var incidentSchema = model.Schema{
 	},
 }
 
-var entrySchema = model.Schema{Kind: access.KindIncidentEntry, Description: "An entry of an incident's timeline.", Settings: writtenByNode}
+var entrySchema = model.Schema{
+	Kind: access.KindIncidentEntry, Description: "An entry of an incident's timeline.", Settings: writtenByNode,
+	Traits: recordTraits,
+}
 
 // Declarations returns the kinds of incidents, policies and procedures.
 func (k *Keeper) Declarations() []controller.Declaration {

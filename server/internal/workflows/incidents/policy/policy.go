@@ -23,33 +23,30 @@ const Kind = "incident-policy"
 // Root is the folder of policies.
 var Root = model.MustPath("/incident-policies")
 
-func setting(name string, defaultValue model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Type: defaultValue.Type(), Default: defaultValue, Right: model.RightConfigure, Description: description}
-}
-
-func text(name, description string) model.Setting {
-	return model.Setting{Name: name, Type: model.TypeString, Right: model.RightConfigure, Description: description}
-}
-
 // Schema declares a policy.
 var Schema = model.Schema{
 	Kind: Kind, Description: "Opens incidents for alerts, and groups those that belong together.",
+	Traits: model.Traits{
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "its notifications are no longer sent",
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
+		Alerting: true,
+	},
 	Form: form,
 	Settings: append([]model.Setting{
-		setting("enabled", model.Bool(true), "False opens and resolves no more incidents."),
-		setting("severity", model.String("warning"), "The minimum severity of an alert."),
-		text("paths", "Patterns for what an alert is about, separated by commas. Empty takes all."),
-		text("definitions", "Patterns for an alert's definition, such as /**/alerts/hot. Empty takes all."),
-		text("tags", "A selector for the tags of what an alert is about, such as env=prod."),
-		text("labels", "A selector for the labels of an alert, such as check=port-down."),
-		setting("mounted", model.Bool(true), "Also take the alerts of the nodes below that are in no incident there."),
-		setting("group_by", model.String(byCause), "Alerts that share these are one incident: cause, site, definition or tags.NAME, separated by commas."),
-		setting("group_outages", model.Bool(true), "Makes one incident of a site's outage: its lost power or link, and its devices that go down or restart."),
-		setting("within", model.Duration(15*time.Minute), "How long after an incident's latest alert another may join it."),
-		text("title", "The title, with {message}, {label}, {site} or {tags.NAME} of the first alert. Empty is its message."),
-		text("owner", "A user's name, or the path of a rota for whoever is on call."),
-		text("procedure", "The checklist to attach, such as /procedures/flood."),
-		setting("resolve_after", model.Duration(0), "Resolves an incident when all its alerts have been clear for this long. 0s leaves that to users."),
+		model.Option("enabled", model.Plain, model.Bool(true), "False opens and resolves no more incidents."),
+		model.Option("severity", model.Plain, model.String("warning"), "The minimum severity of an alert."),
+		model.TextOption("paths", model.HoldsPathList|model.HoldsSubtrees, "Patterns for what an alert is about, separated by commas. Empty takes all."),
+		model.TextOption("definitions", model.HoldsPathList|model.HoldsSubtrees, "Patterns for an alert's definition, such as /**/alerts/hot. Empty takes all."),
+		model.TextOption("tags", model.Plain, "A selector for the tags of what an alert is about, such as env=prod."),
+		model.TextOption("labels", model.Plain, "A selector for the labels of an alert, such as check=port-down."),
+		model.Option("mounted", model.Plain, model.Bool(true), "Also take the alerts of the nodes below that are in no incident there."),
+		model.Option("group_by", model.Plain, model.String(byCause), "Alerts that share these are one incident: cause, site, definition or tags.NAME, separated by commas."),
+		model.Option("group_outages", model.Plain, model.Bool(true), "Makes one incident of a site's outage: its lost power or link, and its devices that go down or restart."),
+		model.Option("within", model.Plain, model.Duration(15*time.Minute), "How long after an incident's latest alert another may join it."),
+		model.TextOption("title", model.Plain, "The title, with {message}, {label}, {site} or {tags.NAME} of the first alert. Empty is its message."),
+		model.TextOption("owner", model.Plain, "A user's name, or the path of a rota for whoever is on call."),
+		model.TextOption("procedure", model.Plain, "The checklist to attach, such as /procedures/flood."),
+		model.Option("resolve_after", model.Plain, model.Duration(0), "Resolves an incident when all its alerts have been clear for this long. 0s leaves that to users."),
 	}, runas.Settings...),
 	Variables: []model.Variable{{Name: VariableProblem, Type: model.TypeString, Description: "Why it does not work; empty if it does."}},
 }
