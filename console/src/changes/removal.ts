@@ -1,14 +1,13 @@
 // What is said before and after a removal.
 import { listChanges } from '../api/changes';
+import type { Kind } from '../api/types';
 import { loadDialog, toast, type ToastAction } from '../state/overlays.svelte';
-
-/** The kinds whose removal a node never undoes: neverUndone in server/internal/admin/changes. */
-const FINAL =
-  /^(user|role|foreign-user|token|oidc|ldap|links?|export|mount|tenant(-users|-probe)?|display|status-(page|notice))$/;
 
 export const RESTORABLE = 'An undo can restore the settings for as long as the change is stored.';
 
-export const undoOutlook = (kind: string) => (FINAL.test(kind) ? 'This cannot be undone.' : RESTORABLE);
+/** Promises no undo for a kind that this node does not know. */
+export const undoOutlook = (traits: Kind['traits']) =>
+  traits && !traits.cannot_undo ? RESTORABLE : 'This cannot be undone.';
 
 async function undoAction(path: string, isSelection: boolean): Promise<ToastAction | undefined> {
   const { changes, gaps } = await listChanges({ path, removed: true, limit: 1 });

@@ -1,5 +1,6 @@
 <script lang="ts">
-  import { describe, remove } from '../api/tree';
+  import { Resource } from '../api/resource.svelte';
+  import { describe, ownKinds, remove } from '../api/tree';
   import type { Context } from '../api/types';
   import { lossesOf, previewPurge, purge } from '../api/withdrawal';
   import { toastRemoved, undoOutlook } from '../changes/removal';
@@ -47,8 +48,9 @@
     ['preview', 'Preview'],
     ['doctor', 'Check health'],
   ]);
-  const FIXED = ['node', 'devices', 'events', 'links', 'rules', 'channels', 'checks'];
 
+  const declared = new Resource(ownKinds);
+  const traits = $derived(declared.value?.find((kind) => kind.name === context?.kind)?.traits);
   const sites = useSites();
   const site = $derived(sites.of(path));
   const name = $derived(site?.path === path && !context?.label ? sites.title(site) : title(context ?? { path }));
@@ -206,15 +208,15 @@
       icon: 'tag',
       run: () => loadDialog(import('../forms/RenameDialog.svelte'), { context, tagsOnly: true }),
     });
-    if (['folder', 'devices', 'rules', 'channels'].includes(context.kind))
+    if (['folder', 'devices', 'rules'].includes(context.kind))
       list.push({ label: 'Add below…', icon: 'add', run: addBelow });
     const provides =
       context.kind === 'link' && context.settings.some((s) => s.name === 'role' && s.value === 'provider');
     if (provides && !context.via?.length && session.can(path, 'administer'))
       list.push({ label: 'Purge withdrawn history…', icon: 'remove', run: () => askToPurge().catch(toastFailure) });
-    if (FIXED.includes(context.kind)) return list;
+    if (!(declared.value ?? declared.problem) || traits?.fixed) return list;
     const users = text('used_by') && `It is used by ${text('used_by')}, which will fail without it. `;
-    const warning = `${users}${path} and everything below it will be removed at ${site?.name ?? session.nodeName}. ${undoOutlook(context.kind)}`;
+    const warning = `${users}${path} and everything below it will be removed at ${site?.name ?? session.nodeName}. ${undoOutlook(traits)}`;
     return [
       ...list,
       {

@@ -37,7 +37,8 @@ const channel: Trial = async (site, kind, input) => {
   }
 };
 
-export function trialOf({ name }: Kind): Trial | undefined {
-  if (['dns', 'http', 'modbus', 'ping', 'prometheus', 'snmp', 'tcp'].includes(name) && !session.tenant) return device;
-  if (['email', 'webhook', 'xmpp', 'alertmanager'].includes(name)) return channel;
+/** A heartbeat sends notifications too, but has no function to test it. */
+export function trialOf({ name, traits }: Kind): Trial | undefined {
+  if (traits?.testable && !session.tenant) return device;
+  if (traits?.sends === 'notifications' && name !== 'heartbeat') return channel;
 }

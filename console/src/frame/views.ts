@@ -159,7 +159,7 @@ export const MENU: Entry[] = [
       }),
       lazy('queues', 'Queues', () => import('../views/queues/Queues.svelte'), { key: 'q', used: ['queue'] }),
       section('models', { used: ['model'] }),
-      section('sinks', { used: SECTIONS.sinks.collection?.kinds }),
+      section('sinks', { used: ['postgres-sink', 'kafka-sink', 'nats-sink', 'parquet-sink'] }),
     ],
   },
   {

@@ -107,7 +107,7 @@
                 <span class="muted also">
                   {kind
                     ? child.path.split('/')[2]
-                    : Number(spec.kinds?.length) > 1
+                    : spec.kinds?.length !== 1
                       ? child.kind
                       : spec.noun === 'user' && child.label
                         ? base(child.path)

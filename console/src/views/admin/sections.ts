@@ -12,7 +12,7 @@ export interface CollectionSpec {
   folder: string;
   noun: string;
   icon: IconName;
-  /** The kinds that "Add" offers, besides those that the node says belong into the folder. */
+  /** The kinds that "Add" offers. By default they are those that the node says belong into the folder. */
   kinds?: string[];
   /** Settings and variables to show for each context. */
   columns: string[];
@@ -81,7 +81,6 @@ const ALL = {
     folder: '/channels',
     noun: 'channel',
     icon: 'channel',
-    kinds: ['email', 'webhook', 'xmpp', 'alertmanager', 'heartbeat'],
     columns: ['state', 'delivered', 'failed', 'queued', 'last_delivery', 'detail'],
     empty: 'Nobody is notified until you add one. A route then decides which alerts use it.',
   }),
@@ -129,7 +128,6 @@ const ALL = {
     folder: '/rules',
     noun: 'rule',
     icon: 'rule',
-    kinds: ['rule', 'processor'],
     columns: ['state', 'matched', 'found', 'when'],
   }),
 
@@ -195,7 +193,6 @@ const ALL = {
     folder: '/sinks',
     noun: 'sink',
     icon: 'upload',
-    kinds: ['postgres-sink', 'kafka-sink', 'nats-sink', 'parquet-sink'],
     columns: ['state', 'data', 'lag', 'pending', 'sent', 'set_aside', 'dropped', 'last_error'],
   }),
 
@@ -273,7 +270,7 @@ export function add(spec: CollectionSpec, site = '/', preset = spec.preset): voi
   const anywhere = ['/alerts', '/models', '/rules'].includes(spec.folder) && !preset && !session.tenant;
   site = session.tenant?.home ?? site;
   const accepts = (kind: { name: string; folder?: string }) =>
-    Boolean(spec.kinds?.includes(kind.name)) || (kind.folder === spec.folder && spec.folder === '/channels');
+    spec.kinds?.includes(kind.name) ?? Boolean(kind.folder?.endsWith(spec.folder));
   openDialog(CreateDialog, { noun: spec.noun, site, folder: spec.folder, anywhere, preset, accepts });
 }
 

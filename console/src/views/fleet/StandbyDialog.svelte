@@ -3,6 +3,7 @@
   import { Action, Resource } from '../../api/resource.svelte';
   import { create, ownKinds } from '../../api/tree';
   import type { FieldSpec } from '../../api/types';
+  import { caption } from '../../format/words';
   import { arrange } from '../../forms/controls';
   import { given, toDraft, type Draft } from '../../forms/draft';
   import Field from '../../forms/Field.svelte';
@@ -15,7 +16,7 @@
 
   let { close }: { close: () => void } = $props();
 
-  const KINDS = { email: 'Mail', webhook: 'Chat, SMS or webhook', alertmanager: 'Alertmanager' };
+  const LABELS: Record<string, string> = { email: 'Mail', webhook: 'Chat, SMS or webhook' };
   const DELAYS = { '30s': '30 seconds', '1m': '1 minute', '5m': '5 minutes', '15m': '15 minutes' };
   const SEVERITIES = ['warning', 'error', 'critical'];
   /** A channel that is created over a link cannot have these. */
@@ -23,6 +24,7 @@
 
   const action = new Action();
   const declared = new Resource(ownKinds);
+  const channels = $derived(declared.value?.filter((k) => k.traits?.over_links) ?? []);
   const settingsOf = (wanted: string) => declared.value?.find((k) => k.name === wanted)?.settings ?? [];
 
   let name = $state('staff');
@@ -96,7 +98,7 @@
   <label class="field">
     <span>Send by</span>
     <select class="input" bind:value={kind} onchange={() => (drafts = {})}>
-      {#each Object.entries(KINDS) as [value, label] (value)}<option {value}>{label}</option>{/each}
+      {#each channels as { name: value } (value)}<option {value}>{LABELS[value] ?? caption(value)}</option>{/each}
     </select>
   </label>
   <p class="notice" data-tone="warning">

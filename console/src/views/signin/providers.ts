@@ -9,6 +9,6 @@ export function addProvider(): void {
     site: '/',
     folder: PROVIDERS,
     preset: { redirect_url: location.origin + location.pathname },
-    accepts: (kind) => ['oidc', 'ldap'].includes(kind.name),
+    accepts: (kind) => kind.folder === PROVIDERS,
   });
 }
