@@ -89,6 +89,9 @@ func decodeScalar(raw []byte, first protowire.Number) (metric, error) {
 
 const maxUnitBytes = 32
 
+// maxProperties bounds the properties of one metric. Each takes two bytes on the wire, and 24 when it is read.
+const maxProperties = 1000
+
 // readProperties reads a metric's quality, engineering unit and limits from its property set.
 func (m *metric) readProperties(raw []byte) error {
 	var keys, values [][]byte
@@ -98,6 +101,9 @@ func (m *metric) readProperties(raw []byte) error {
 			keys = append(keys, f.bytes)
 		case propertyValues:
 			values = append(values, f.bytes)
+		}
+		if max(len(keys), len(values)) > maxProperties {
+			return errPayload
 		}
 		return nil
 	})

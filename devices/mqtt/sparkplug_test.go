@@ -265,6 +265,15 @@ func TestLimitsOfDataTypes(t *testing.T) {
 	}
 }
 
+func TestPropertiesAreLimited(t *testing.T) {
+	emptyKey := []byte{propertyKeys<<3 | 2, 0}
+	for count, accepted := range map[int]bool{maxProperties: true, maxProperties + 1: false} {
+		if err := new(metric).readProperties(slices.Repeat(emptyKey, count)); (err == nil) != accepted {
+			t.Errorf("%d properties: %v", count, err)
+		}
+	}
+}
+
 // FuzzPayload: whatever comes, decoding it does not panic, and what is understood is what protobuf's own library understands.
 func FuzzPayload(f *testing.F) {
 	p := payload{timestamp: 5, seq: 3, hasSeq: true, metrics: []metric{
