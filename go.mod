@@ -34,6 +34,7 @@ require (
 	github.com/jackc/pgx/v5 v5.14.1
 	github.com/klauspost/compress v1.21.1
 	github.com/leodido/go-syslog/v4 v4.6.0
+	github.com/mattn/go-runewidth v0.0.35
 	github.com/mattn/go-sqlite3 v1.14.58
 	github.com/miekg/dns v1.1.76
 	github.com/nats-io/nats-server/v2 v2.15.4
@@ -92,6 +93,7 @@ require (
 	github.com/apapsch/go-jsonmerge/v2 v2.0.0 // indirect
 	github.com/beorn7/perks v1.0.1 // indirect
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
+	github.com/clipperhouse/uax29/v2 v2.7.1 // indirect
 	github.com/dennwc/varint v1.0.0 // indirect
 	github.com/dsnet/golib/memfile v1.0.0 // indirect
 	github.com/ebitengine/purego v0.11.3 // indirect

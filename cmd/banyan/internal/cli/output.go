@@ -70,14 +70,14 @@ func (t *Table) Write(w io.Writer) error {
 			if i == len(widths) {
 				widths = append(widths, 0)
 			}
-			widths[i] = max(widths[i], width(cell))
+			widths[i] = max(widths[i], screen.StringWidth(cell))
 		}
 	}
 	var out bytes.Buffer
 	for _, row := range t.Rows {
 		var line strings.Builder
 		for i, cell := range row {
-			line.WriteString(pad(cell, widths[i]+2))
+			line.WriteString(screen.FillRight(cell, widths[i]+2))
 		}
 		out.WriteString(strings.TrimRight(line.String(), " "))
 		out.WriteByte('\n')

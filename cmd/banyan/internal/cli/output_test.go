@@ -83,8 +83,18 @@ func TestCut(t *testing.T) {
 		want string
 	}{{"short", 5, "short"}, {"longer", 5, "long…"}, {"世界世界", 5, "世界…"}, {"世界世界", 4, "世…"}, {"", 3, ""}}
 	for _, test := range tests {
-		if got := Cut(test.in, test.to); got != test.want || width(got) > test.to {
+		if got := Cut(test.in, test.to); got != test.want || screen.StringWidth(got) > test.to {
 			t.Errorf("cut(%q, %d) = %q, want %q", test.in, test.to, got, test.want)
+		}
+	}
+}
+
+func TestWidth(t *testing.T) {
+	for text, want := range map[string]int{
+		"21 °C…": 6, "Жук": 3, "世界": 4, "ＡＢ": 4, "a\u0301": 1, "a\u200cb": 2, "🔥": 2, "✅": 2, "👩\u200d🔧": 2,
+	} {
+		if got := screen.StringWidth(text); got != want {
+			t.Errorf("%q takes %d columns, want %d", text, got, want)
 		}
 	}
 }

@@ -31,8 +31,8 @@ func (p *Progress) Show(text string) {
 		return
 	}
 	text = Clean(text)
-	_, _ = fmt.Fprint(p.To, "\r", text, strings.Repeat(" ", max(0, p.shown-width(text))))
-	p.shown = width(text)
+	_, _ = fmt.Fprint(p.To, "\r", text, strings.Repeat(" ", max(0, p.shown-screen.StringWidth(text))))
+	p.shown = screen.StringWidth(text)
 }
 
 // End clears the line.
