@@ -8,7 +8,9 @@ import (
 
 	"banyan/model"
 
+	"github.com/hbollon/go-edlib"
 	"go.yaml.in/yaml/v4"
+	"golang.org/x/text/encoding/charmap"
 )
 
 // Problem is one error in a file.
@@ -76,15 +78,28 @@ func (r *Reader) Err() error {
 	return &model.Error{Kind: model.KindInvalid, Err: r.problems}
 }
 
-// Nearest returns the candidate that is closest to name, if its edit distance is at most edits.
+// Nearest returns the candidate that is closest to name, if its edit distance is at most edits. A
+// swap of adjacent letters counts as one edit.
 func Nearest(name string, candidates []string, edits int) (best string, found bool) {
+	const maxBytes = 64 // a comparison takes quadratic time
+
 	minDistance := edits + 1
 	for _, candidate := range candidates {
-		if d := distance(strings.ToLower(name), strings.ToLower(candidate)); d < minDistance {
+		if len(name) > maxBytes || len(candidate) > maxBytes {
+			continue
+		}
+		if d := edlib.OSADamerauLevenshteinDistance(lowerBytes(name), lowerBytes(candidate)); d < minDistance {
 			best, minDistance = candidate, d
 		}
 	}
 	return best, best != ""
+}
+
+// lowerBytes returns a word in lower case, with one rune for each byte. Callers allow edits by length
+// in bytes, so if runes were compared, any two Chinese words of one length would be near.
+func lowerBytes(word string) string {
+	runes, _ := charmap.ISO8859_1.NewDecoder().String(strings.ToLower(word)) // every byte is valid
+	return runes
 }
 
 // DidYouMean returns a hint for an unknown name: the closest valid name, or else a list of them.
@@ -101,36 +116,4 @@ func DidYouMean(name string, candidates []string) string {
 		return "there is only " + candidates[0]
 	}
 	return "there are " + strings.Join(candidates, ", ")
-}
-
-// distance returns the edit distance of two words, counting insertions, deletions, substitutions
-// and swaps of adjacent letters.
-func distance(a, b string) int {
-	if len(a) > 64 || len(b) > 64 {
-		return 64
-	}
-	rows := make([][]int, len(a)+1)
-	for i := range rows {
-		rows[i] = make([]int, len(b)+1)
-		rows[i][0] = i
-	}
-	for j := range rows[0] {
-		rows[0][j] = j
-	}
-	for i := 1; i <= len(a); i++ {
-		for j := 1; j <= len(b); j++ {
-			change := rows[i-1][j-1]
-			if a[i-1] != b[j-1] {
-				change++
-			}
-			rows[i][j] = min(rows[i-1][j]+1, rows[i][j-1]+1, change)
-			if i == 1 || j == 1 {
-				continue
-			}
-			if transposed := a[i-1] == b[j-2] && a[i-2] == b[j-1]; transposed {
-				rows[i][j] = min(rows[i][j], rows[i-2][j-2]+1)
-			}
-		}
-	}
-	return rows[len(a)][len(b)]
 }

@@ -16,6 +16,28 @@ func TestDidYouMean(t *testing.T) {
 	}
 }
 
+func TestNearest(t *testing.T) {
+	long := strings.Repeat("x", 64)
+	for _, c := range []struct {
+		name, candidate string
+		edits           int
+		want            bool
+	}{
+		{"tema", "team", 1, true},
+		{"tmae", "team", 1, false},
+		{"压力", "温度", 2, false},
+		{"湿度", "温度", 2, true},
+		{long, long, 1, true},
+		{long + "x", long, 1, false},
+		{long, long + "x", 1, false},
+		{long + long + long, "team", 64, false},
+	} {
+		if _, found := Nearest(c.name, []string{c.candidate}, c.edits); found != c.want {
+			t.Errorf("%s is within %d edits of %s: %v, want %v", c.name, c.edits, c.candidate, found, c.want)
+		}
+	}
+}
+
 func TestNoBreakSpaceIsNamed(t *testing.T) {
 	for source, want := range map[string]string{
 		"base: a\nnames:\u00a0b":  "x.yaml:2:7: this is a no-break or other special space, U+00A0",
