@@ -105,7 +105,7 @@ TESTRUN := go run ./internal/testrun
 # npm packages: the TypeScript client's tools, an OPC UA server, a Sparkplug B edge node, Zigbee2MQTT, a BACnet device and senders of metrics.
 SUITE_PACKAGES := $(addsuffix /node_modules/.package-lock.json,clients/typescript devices/opcua/testdata/server topologies/mqtt/edge topologies/mqtt/zigbee topologies/testdata/bacnet topologies/testdata/senders)
 
-.PHONY: test test-long test-due test-race
+.PHONY: test test-long test-due test-due-list test-race
 ifeq ($(filter-out 0,$(FULL)),)
 test: ## run the quick tests, which install nothing; FULL=1 runs all of the gate's, as root and with real servers
 	@$(TESTRUN) tests quick $(ARGS)
@@ -120,8 +120,11 @@ endif
 test-long: peers-long $(SUITE_PACKAGES) ## run all long suites, or those in SUITE, and record the results
 	@$(TESTRUN) suites $(SUITE)
 
-test-due: peers-long $(SUITE_PACKAGES) ## run the suites that failed, or else the two that ran longest ago
+test-due: peers-long $(SUITE_PACKAGES) ## run the suites that failed, then those that cover what has changed, for about 30 minutes
 	@$(TESTRUN) due
+
+test-due-list: ## list the suites that test-due would run, and why
+	@$(TESTRUN) due --list
 
 test-race: peers-long $(SUITE_PACKAGES) ## run the Go tests of one SUITE (race) under the race detector, unrecorded
 	@$(TESTRUN) tests $(or $(SUITE),race) -race

@@ -1,7 +1,9 @@
 package structure
 
 import (
+	"path"
 	"regexp"
+	"strings"
 	"testing"
 
 	"banyan/internal/needs"
@@ -12,14 +14,7 @@ import (
 // for a suite's test that does not skip itself outside the suite.
 func TestEveryTestRuns(t *testing.T) {
 	needs.Time(t)
-	plan, err := testplan.Load(root)
-	if err != nil {
-		t.Fatal(err)
-	}
-	tests, err := testplan.Find(root)
-	if err != nil {
-		t.Fatal(err)
-	}
+	plan, tests := readPlan(t)
 
 	owners := map[string]string{}
 	for _, test := range tests {
@@ -46,4 +41,47 @@ func TestEveryTestRuns(t *testing.T) {
 	for _, pattern := range plan.Unused(tests) {
 		t.Errorf("%s: %q matches no test", testplan.File, pattern)
 	}
+}
+
+// TestSuitesCoverTheProduct fails for a package whose changes would make no suite due, and for an entry
+// of covers that names nothing. The race suites mostly repeat the gate, so they count only for the
+// small libraries in the folder internal.
+func TestSuitesCoverTheProduct(t *testing.T) {
+	needs.Time(t)
+	plan, tests := readPlan(t)
+	var files []string
+	walkModule(t, func(name string) { files = append(files, name) })
+	coverage := testplan.NewCoverage(plan, tests, files)
+
+	covered := map[string]bool{}
+	for _, suite := range plan.Suites {
+		for _, pkg := range coverage.Covered(suite) {
+			covered[pkg] = covered[pkg] || !suite.Race || strings.HasPrefix(pkg, "internal/")
+		}
+	}
+	for _, file := range readModule(t) {
+		forTests := file.test || outside[file.dir] != "" || strings.HasSuffix(file.dir, "test") || strings.HasPrefix(file.dir, "topologies/")
+		onlyText := file.dir == "." || path.Base(file.path) == "doc.go"
+		if !forTests && !onlyText && !covered[file.dir] {
+			t.Errorf("no suite covers %s; add it to the covers of one in %s", file.dir, testplan.File)
+			covered[file.dir] = true // once is enough
+		}
+	}
+
+	for _, entry := range coverage.Unused() {
+		t.Errorf("%s: covers has %s, but there is no such package", testplan.File, entry)
+	}
+}
+
+func readPlan(t *testing.T) (testplan.Plan, []testplan.Test) {
+	t.Helper()
+	plan, err := testplan.Load(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	tests, err := testplan.Find(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return plan, tests
 }

@@ -7,6 +7,9 @@
 # The quick run (`make test`) is a part of the gate that internal/testrun/quick.go chooses.
 #
 # A suite has a name and any of:
+#   covers    packages, with all below them, and files outside packages. A change to one makes the
+#             suite due (`make test-due`), as does a change to a package whose tests it runs.
+#             These are plain paths; structure.TestSuitesCoverTheProduct checks them.
 #   tests     the Go tests that belong to it
 #   repeats   tests that belong elsewhere and run here too, less those in except
 #   race      true runs its Go tests under the race detector
@@ -38,6 +41,18 @@ gate:
 
 suites:
   - name: compat
+    covers:
+      - backup
+      - clients
+      - go.mod
+      - model
+      - proto
+      - rest
+      - store
+      - server/internal/core/migration
+      - server/internal/core/releases
+      - server/internal/timeseries/history/archive
+      - tools/compat
     command: make compat-all
     parallel: 4
     tests:
@@ -45,6 +60,8 @@ suites:
       - cmd/banyan TestHeavyExamplesOfTheLastRelease
 
   - name: realdata
+    covers:
+      - profiles
     command: make realdata
     tests:
       - .* TestRealData.*
@@ -52,47 +69,100 @@ suites:
       - server TestQueriesThroughALink
 
   - name: faults
+    covers:
+      - access
+      - durable
+      - failover
+      - peering
+      - pki
+      - tree
+      - server/internal/alerting/alerts/lifecycle
+      - server/internal/alerting/notify/paging
+      - tools/planted-faults
     command: make faults
     tests:
       - fault TestEverythingIsHeard|TestChosenFaultIsTheOnlyOne|TestMisspeltFaultStopsTheProgram
       - fault TestClockIsOffByWhatItsFileSays
 
   - name: packages
+    covers:
+      - Dockerfile
+      - go.mod
+      - packaging
+      - tools/check-chart
+      - tools/check-clone
+      - tools/check-packages
+      - tools/package
+      - tools/release
     command: make --keep-going package-check chart-check clone-check
 
   # The packaged service under a booted systemd, and nodes under a real memory limit.
   - name: machine-sandbox
+    covers:
+      - internal/sandbox
+      - packaging
     tests:
       - .* TestHeavyMachineSandbox.*
 
   - name: machine-upgrades
+    covers:
+      - cmd/banyan/internal/launch
+      - internal/release
+      - server/internal/federation/upgrades
     tests:
       - .* TestHeavyMachine.*RollsBack.*
 
   - name: machine
+    covers:
+      - cmd/banyan/internal/setup
+      - internal/memguard
+      - internal/memlimit
+      - packaging
     tests:
       - .* TestHeavyMachine.*
 
   - name: broken-peers
+    covers:
+      - devices/internal
     tests:
       - devices/.* TestHeavyBrokenPeer
 
   - name: console-1
+    covers:
+      - console
+      - server/internal/serving/api
+      - server/internal/serving/browser
+      - server/internal/serving/catalog
     command: make console-stories SHARD=1/2
 
   - name: console-2
+    covers:
+      - console
+      - server/internal/serving/api
+      - server/internal/serving/browser
+      - server/internal/serving/catalog
     command: make console-stories SHARD=2/2
 
   - name: firefox
+    covers:
+      - console
     command: make console-firefox
 
   # Many probes from one image, clones, moves, and upgrades through links.
   - name: fleet
+    covers:
+      - server/internal/admin/sites
+      - server/internal/federation/enrolment
+      - server/internal/federation/fleet
+      - server/internal/federation/upgrades
     tests:
       - .* TestHeavyFleet.*
       - topologies TestSiteMove.*|Test.*ASiteBelowARegion
 
   - name: cluster
+    covers:
+      - server/internal/core/cluster
+      - server/internal/timeseries/history/replica
     tests:
       - topologies TestHeavyCluster.*|TestHeavySingleNode.*|TestHeavy.*(Failovers?|KilledLeaders)
       - failover TestDamagedMemberIsRebuilt|TestRevertedMemberDoesNotSplitTheData
@@ -101,6 +171,14 @@ suites:
       - cmd/banyan TestHeavyBootstrapCluster
 
   - name: storage
+    covers:
+      - backup
+      - columnar
+      - durable
+      - fault/disk
+      - store
+      - server/internal/federation/backups
+      - server/internal/timeseries/history
     tests:
       - .* TestPowerCuts.*|TestKillLoop.*
       - failover TestEachFailingStep
@@ -119,6 +197,8 @@ suites:
 
   # Shipped profiles against replayed devices, and other trials of drivers and rules that take seconds each.
   - name: profiles
+    covers:
+      - profiles
     parallel: 3
     tests:
       - devices/snmp TestRecording|TestEqualsSnmpwalk|TestOneFaultFailsOneCheck|TestBGPPeersInTheMakersTables
@@ -129,6 +209,11 @@ suites:
       - events/rules TestFindingsDependOnEventsAlone
 
   - name: attacks
+    covers:
+      - doorstep
+      - peering
+      - server/internal/core/auth
+      - server/internal/serving/api
     tests:
       - topologies/hostile TestHostilePeers
       - topologies/siege .*
@@ -137,6 +222,11 @@ suites:
       - topologies/trials TestGuessedPasswords|TestNothingHiddenArrives|TestFloodIsAccountedFor
 
   - name: cli
+    covers:
+      - cmd
+      - doctor
+      - settings
+      - yamlfile
     parallel: 3
     tests:
       - cmd/banyan TestDocs|TestStories|TestHeavy.*
@@ -146,37 +236,68 @@ suites:
 
   # The recipes of the manual, with real log shippers, agents and SDKs.
   - name: senders
+    covers:
+      - events
+      - logging
+      - server/internal/timeseries/receiver
     tests:
       - topologies TestHeavySender.*
 
   - name: paging
+    covers:
+      - server/internal/alerting/notify
+      - server/internal/alerting/oncall
+      - server/internal/workflows/incidents
     tests:
       - topologies TestHeavyNeverSilent
 
   - name: blind
+    covers:
+      - devices
+      - server/internal/admin/coverage
+      - server/internal/alerting/alerts/blind
     parallel: 3
     tests:
       - topologies TestHeavy.*Blind.*
 
   # Package topologies has many kinds of tests, most of them about alerts and checks.
   - name: alerts
+    covers:
+      - condition
+      - server/internal/alerting
+      - server/internal/collection
+      - server/internal/workflows
     parallel: 3
     tests:
       - topologies .*
       - topologies/trials TestAlert.*|TestHeavy.*|TestRingWithASpur
 
   - name: links
+    covers:
+      - aside
+      - follow
+      - peering
+      - tree
+      - server/internal/core/router
+      - server/internal/federation
     tests:
       - topologies/trials .*
       - peering/graphs TestGraphs
       - peering TestSimulation|TestHiddenIsNotEven.*|TestHeavy.*
 
   - name: wan
+    covers:
+      - peering/dialing
+      - server/internal/serving/proxies
     parallel: 3
     tests:
       - topologies/wan .*
 
   - name: server
+    covers:
+      - server/internal/reporting
+      - server/internal/serving
+      - server/internal/timeseries
     tests:
       - server(/.*)? TestHeavy.*
       - server TestPreviewIsWhatThePeerSees|TestGatewayIsReplaced|TestTypeScriptClient|TestDocumentIsValid
@@ -184,6 +305,13 @@ suites:
 
   # The slowest tests of whole nodes in one process.
   - name: nodes
+    covers:
+      - access
+      - egress
+      - pki
+      - server/internal/admin
+      - server/internal/core
+      - server/internal/events
     parallel: 3
     tests:
       - server TestTenant.*|TestExplainLink|TestProvidersThatRollBack|TestLoops|TestThousandRedemptionsAtOnce|TestRehearsal
@@ -226,6 +354,8 @@ suites:
       - *measuring
 
   - name: race
+    covers:
+      - internal
     race: true
     repeats:
       - .* .*
@@ -251,12 +381,16 @@ suites:
       - *measuring
 
   - name: race-server-1
+    covers:
+      - server
     race: true
     repeats:
       - server Test[A-Q].*
     except: *not-in-server
 
   - name: race-server-2
+    covers:
+      - server
     race: true
     repeats:
       - server Test[^A-Q].*|Fuzz.*|Example.*

@@ -18,6 +18,7 @@ import (
 // Test is a top-level test, fuzz function or example.
 type Test struct {
 	Dir    string // the package's folder, from the root of the repository
+	File   string // from the root too
 	Name   string
 	Tagged bool // an ordinary build leaves its file out
 	Needy  bool // a statement of its own body calls package needs; a helper may do so too
@@ -71,7 +72,7 @@ func testsIn(root, file string) ([]Test, error) {
 			continue
 		}
 		if name := function.Name.Name; testName.MatchString(name) && name != "TestMain" {
-			tests = append(tests, Test{Dir: path.Dir(file), Name: name, Tagged: !built, Needy: slices.ContainsFunc(function.Body.List, statesANeed)})
+			tests = append(tests, Test{Dir: path.Dir(file), File: file, Name: name, Tagged: !built, Needy: slices.ContainsFunc(function.Body.List, statesANeed)})
 		}
 	}
 	return tests, nil

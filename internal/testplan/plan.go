@@ -1,5 +1,5 @@
 // Package testplan reads tools/suites.yaml and says which Go tests belong to the gate and to each
-// suite. It does not run them; internal/testrun does.
+// suite, and which packages a suite covers. It does not run them; internal/testrun does.
 package testplan
 
 import (
@@ -38,6 +38,7 @@ type Plan struct {
 type Suite struct {
 	Name     string
 	Command  string
+	Covers   []string
 	Tests    Patterns
 	Repeats  Patterns
 	Except   Patterns

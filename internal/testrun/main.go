@@ -15,7 +15,7 @@ import (
 const usage = `usage:
   testrun tests quick|gate|SUITE [GO TEST FLAG...]   run Go tests; PACKAGES selects folders
   testrun suites [SUITE...]                          run these suites, or all, and record the results
-  testrun due                                        the same for the failed suites, or else the two oldest`
+  testrun due [--list]                               the same for the failed suites and those that cover what has changed`
 
 func main() {
 	if err := run(os.Args[1:], os.Stdout); err != nil {
@@ -36,11 +36,9 @@ func run(args []string, out io.Writer) error {
 	case len(args) >= 1 && args[0] == "suites":
 		return runSuites(plan, args[1:], out)
 	case len(args) == 1 && args[0] == "due":
-		records, err := readRecords(plan)
-		if err != nil {
-			return err
-		}
-		return runSuites(plan, due(records), out)
+		return runDue(plan, false, out)
+	case len(args) == 2 && args[0] == "due" && args[1] == "--list":
+		return runDue(plan, true, out)
 	}
 	return errors.New(usage)
 }

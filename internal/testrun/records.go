@@ -7,19 +7,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"banyan/internal/testplan"
 )
 
-const (
-	// recordsFolder has a file for each suite, so that runs of different suites merge cleanly.
-	recordsFolder = "tools/records"
-
-	// oldestDue is how many suites are due when none has failed.
-	oldestDue = 2
-)
+// recordsFolder has a file for each suite, so that runs of different suites merge cleanly.
+const recordsFolder = "tools/records"
 
 type result string
 
@@ -77,20 +71,4 @@ func readRecords(plan testplan.Plan) ([]record, error) {
 		records = append(records, r)
 	}
 	return records, nil
-}
-
-// due names the suites that failed, or else those that ran longest ago.
-func due(records []record) []string {
-	oldestFirst := func(a, b record) int { return a.Started.Compare(b.Started) }
-	var all, failedSuites []string
-	for _, r := range slices.SortedStableFunc(slices.Values(records), oldestFirst) {
-		all = append(all, r.suite)
-		if r.Result == failed {
-			failedSuites = append(failedSuites, r.suite)
-		}
-	}
-	if len(failedSuites) > 0 {
-		return failedSuites
-	}
-	return all[:min(oldestDue, len(all))]
 }

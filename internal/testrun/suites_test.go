@@ -5,7 +5,6 @@ import (
 	"io"
 	"strings"
 	"testing"
-	"time"
 
 	"banyan/internal/testplan"
 )
@@ -36,11 +35,6 @@ suites:
 			t.Errorf("%s: got %s, want %s", records[i].suite, got, want)
 		}
 	}
-
-	var out strings.Builder
-	if err := run([]string{"due"}, &out); err == nil || strings.Count(out.String(), "==== suite") != 1 {
-		t.Errorf("only the failed suite is due: %v\n%s", err, &out)
-	}
 }
 
 func TestSkipDoesNotEraseAFailure(t *testing.T) {
@@ -51,17 +45,5 @@ func TestSkipDoesNotEraseAFailure(t *testing.T) {
 		if err != nil || last.Result != step.stored || (refusal == nil) != (step.run == step.stored) {
 			t.Errorf("%+v: stored %s, with the errors %v and %v", step, last.Result, refusal, err)
 		}
-	}
-}
-
-func TestOldestSuitesAreDue(t *testing.T) {
-	records := []record{
-		{suite: "recent", Result: passed, Started: time.Unix(3, 0)},
-		{suite: "old", Result: passed, Started: time.Unix(1, 0)},
-		{suite: "skipped", Result: skipped, Started: time.Unix(2, 0)},
-		{suite: "new"},
-	}
-	if got := fmt.Sprint(due(records)); got != "[new old]" {
-		t.Errorf("due are %s", got)
 	}
 }
