@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"fmt"
 	"maps"
-	"slices"
 
 	"banyan/access"
 	"banyan/doctor"
@@ -77,7 +76,6 @@ import (
 	"banyan/server/internal/workflows/queues"
 	"banyan/server/internal/workflows/sinks"
 	"banyan/server/internal/workflows/tasks"
-	"banyan/store"
 	"banyan/tree"
 )
 
@@ -365,53 +363,6 @@ func (n *Node) register(context.Context) error {
 	}
 	n.api.Serve(n.modules)
 	return n.system.Report(n.modules)
-}
-
-// start creates the root folders of modules and runs their Start functions.
-func (n *Node) start(ctx context.Context) error {
-	if err := n.createRoots(ctx); err != nil {
-		return err
-	}
-	for _, m := range n.modules {
-		if m.Start == nil {
-			continue
-		}
-		if err := m.Start(ctx); err != nil {
-			return fmt.Errorf("start %s: %w", m.Name, err)
-		}
-	}
-	return nil
-}
-
-// createRoots creates each module's folders where the path is free. A node at its context limit or
-// on a full disk still starts, and tries again next time.
-func (n *Node) createRoots(ctx context.Context) error {
-	folder := n.kinds[controller.KindFolder].Schema
-	changes := []store.Change{store.PutSchema{Schema: folder}}
-	for _, m := range n.modules {
-		for _, root := range m.Roots {
-			if _, taken := n.tree.Lookup(root.Path); !taken && !n.mountPointAt(root.Path) {
-				changes = append(changes, store.Create{ID: n.store.NewID(), Path: root.Path, Label: root.Label, Schema: folder.Hash})
-			}
-		}
-	}
-	if len(changes) == 1 {
-		return nil
-	}
-	_, err := n.commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: changes})
-	if model.KindOf(err) == model.KindExhausted {
-		n.log.Warn("root folders were not created", "error", err)
-		return nil
-	}
-	return err
-}
-
-// mountPointAt reports whether a mount is set for a path, even if nothing has arrived there yet.
-func (n *Node) mountPointAt(path model.Path) bool {
-	return slices.ContainsFunc(controller.DirectlyBelow(n.tree, controller.MountsPath), func(mount tree.Context) bool {
-		at, err := model.ParsePath(mount.SettingNamed(controller.SettingPath).Text())
-		return err == nil && at.Contains(path)
-	})
 }
 
 // shapes knows the contexts that have variables of their own: devices and models.

@@ -29,8 +29,7 @@ func TestRootsLeaveUsersContextsAlone(t *testing.T) {
 	for _, path := range []string{"/free", "/taken", "/mounted"} {
 		roots = append(roots, controller.Root{Path: model.MustPath(path), Label: "New"})
 	}
-	upgraded := &Node{log: hq.Node.log, tree: hq.tree, store: hq.store, commits: hq.commits, kinds: hq.kinds, modules: []controller.Module{{Roots: roots}}}
-	if err := upgraded.createRoots(t.Context()); err != nil {
+	if err := new(hq.env()).CreateRoots(t.Context(), []controller.Module{{Roots: roots}}); err != nil {
 		t.Fatal(err)
 	}
 	for path, want := range map[string]string{"/free": "New", "/taken": "Mine", "/mounted": ""} {

@@ -269,7 +269,7 @@ func (n *Node) Run(ctx context.Context) error {
 		err = n.finishRestore(ctx)
 	}
 	if err == nil {
-		err = n.start(ctx)
+		err = new(n.env()).StartModules(ctx, n.modules)
 	}
 	if err == nil {
 		err = n.serve(ctx, baseCtx)
