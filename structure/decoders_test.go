@@ -38,6 +38,7 @@ var unfuzzed = map[string]string{
 	"devices/devicetest.suite.read":                  "reads test cases that lie beside it",
 	"devices/modbus.device.readBack":                 "compares what was sent with an answer that the fuzzed decoders have read",
 	"failover/failovertest.ParseConfirmation":        "reads the ledger of a test",
+	"server/moduletest.User.parse":                   "reads the arguments that a test gives",
 	"fault.readOffset":                               "is there only where faults can be planted",
 	"internal/capool.Parse":                          "leaves all decoding to crypto/x509",
 	"internal/testplan.Pattern.UnmarshalText":        "reads this repository's own list of suites",

@@ -287,6 +287,8 @@ func forbiddenInside(e edge) string {
 		return "" // code that several drivers share, and that the scheduler does not need
 	case strings.HasPrefix(e.from, "topologies/") && strings.HasPrefix(e.to, "topologies/internal/"):
 		return "" // simulated devices, which the demo, the benchmarks and the trials share
+	case e.from == "server/moduletest" && strings.HasPrefix(e.to, modulesFolder):
+		return "" // it assembles a small node, as server does
 	case e.generated:
 		return "" // generated messages contain each other, and what converts them stands above them
 	case e.test && strings.HasPrefix(e.to, e.from+"/"):
@@ -413,6 +415,9 @@ func TestForbidden(t *testing.T) {
 		{edge{from: "devices/host", to: "devices/simulator", test: true}, false},
 		{edge{from: "devices/host", to: "devices/devicetest", test: true}, true},
 		{edge{from: "devices/host", to: "devices/devicetest"}, false},
+		{edge{from: "server/moduletest", to: "server/internal/core/router"}, true},
+		{edge{from: "server/internal/workflows/tasks", to: "server/moduletest", test: true}, true},
+		{edge{from: "server/internal/workflows/tasks", to: "server/moduletest"}, false},
 		{edge{from: "store", to: "store/internal/ledger"}, true},
 		{edge{from: "proto", to: "proto/linkv1", generated: true}, true},
 		{edge{from: "proto/linkv1", to: "proto/valuev1", generated: true}, true},
