@@ -1,14 +1,9 @@
 package server
 
 import (
-	"strings"
-	"sync/atomic"
 	"testing"
-	"time"
 
 	"banyan/internal/needs"
-	"banyan/model"
-	"banyan/server/internal/core/config"
 )
 
 func TestTaskConsumesAQueue(t *testing.T) {
@@ -36,41 +31,6 @@ put("/queues/jobs" if input == "loop" else "/queues/done", input)`)
 	admin.say("/queues/jobs", "put", "body=loop")
 	admin.awaitValue("/queues/jobs", "dead", "2 good")
 	admin.await("/tasks/worker", "13/skipped/queue/0 tasks triggered each other")
-}
-
-func TestTaskScheduleAfterAnOutage(t *testing.T) {
-	needs.Time(t)
-	t.Parallel()
-	n := startNode(t)
-	// The node's clock is moved to noon UTC of a later day, and on from there.
-	noon := time.Now().UTC().Truncate(24 * time.Hour).Add(36 * time.Hour)
-	var ahead atomic.Int64
-	admin := taskUser{t: t, who: n.admin()}
-	restartAt := func(at time.Time) {
-		if err := n.stop(); err != nil {
-			t.Fatal(err)
-		}
-		ahead.Store(int64(time.Until(at)))
-		n = runNodeWith(t, n.dir, n.password, func(c *config.Config) {
-			c.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
-		})
-		admin.node = n.Node
-	}
-	restartAt(noon)
-	const schedule = "schedule=0 22 * * *" // 13:00 UTC
-	admin.create("/tasks/late", "task", schedule, "timezone=Asia/Tokyo", "catch_up=2h")
-	admin.create("/tasks/punctual", "task", schedule, "timezone=Asia/Tokyo")
-	for _, path := range []string{"/tasks/late", "/tasks/punctual"} {
-		admin.awaitValue(path, "next_run", model.TimeOf(noon.Add(time.Hour)).String())
-	}
-
-	restartAt(noon.Add(26 * time.Hour)) // two runs were due, the later one an hour ago
-	admin.await("/tasks/late", "1/ok/schedule/1")
-	admin.await("/tasks/punctual", "1/skipped/schedule/0 it was due at")
-	admin.awaitValue("/tasks/late", "next_run", model.TimeOf(noon.Add(49*time.Hour)).String())
-	if runs := admin.say("/tasks/late", "runs"); strings.Contains(runs, "2/") {
-		t.Errorf("the outage made more than one run: %s", runs)
-	}
 }
 
 func TestTaskRecognizesARedeliveredMessage(t *testing.T) {

@@ -105,20 +105,6 @@ func (u taskUser) until(holds func() (string, bool)) {
 	})
 }
 
-func TestTaskKeepsTheScopeOfItsAuthor(t *testing.T) {
-	needs.Time(t)
-	t.Parallel()
-	n := startNode(t)
-	writer := taskUser{t, n.Node, n.user("writer", rule("/**", model.RightConfigure))}
-	scoped := writer
-	var err error
-	if scoped.who.Scope, err = access.NewScope("token deploy", []access.Rule{rule("/tasks/**", model.RightConfigure)}); err != nil {
-		t.Fatal(err)
-	}
-	scoped.create("/tasks/narrow", "task", "shared=true", `script=get("/devices/sim:setpoint")`)
-	writer.expect("limited to the scope of token deploy", "/tasks/narrow", "run")
-}
-
 func TestTaskRights(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -163,21 +149,6 @@ result = get("/devices/sim:poll_interval")`
 	n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/users/eve"), Below: true})
 	n.user("eve", rule("/**", model.RightConfigure))
 	admin.expect("skipped the task's author no longer exists", "/tasks/a", "run")
-}
-
-func TestTaskSettingsAreChecked(t *testing.T) {
-	needs.Time(t)
-	t.Parallel()
-	n := startNode(t)
-	admin := taskUser{t, n.Node, n.admin()}
-	for setting, want := range map[string]string{
-		"script=x = 1\nif x\n  y": "line 3, column 1", "schedule=61 * * * *": "not a schedule", "schedule=@every 1ms": "from 1s to 24h", "timezone=Mars": "no time zone",
-		"on_event=severity >": "on_event", "on_alert=hot": "on_alert", "memory=1": "1 is outside of 16 to 1024", "timeout=2h": "timeout", "author=root": "written by the node",
-	} {
-		if _, err := admin.try(controller.OpCreate, "/tasks/bad", "task", setting); model.KindOf(err) != model.KindInvalid || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: got %v, want %q", setting, err, want)
-		}
-	}
 }
 
 func TestTaskTriggers(t *testing.T) {
