@@ -13,7 +13,8 @@ import (
 const maxDepth = 32
 
 // jsonReader parses RFC 8259 JSON in one pass, straight into fields. That takes a quarter of the
-// time of decoding into maps.
+// time of decoding into maps. With jsontext, a line takes a quarter longer to become an event, and
+// logfmt and Docker's lines would still need this reader for their strings.
 type jsonReader struct {
 	text       string
 	at         int

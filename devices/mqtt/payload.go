@@ -15,7 +15,8 @@ import (
 )
 
 // This file reads and writes the Sparkplug B payload (specification 3.0.0, chapter 6.4). It does so by
-// hand, without generated code, since only a few of the fields are needed.
+// hand, because generated code takes two to four times the CPU time, and allocates all of a message
+// before any limit can be checked.
 
 // payload is a message of an edge node.
 type payload struct {

@@ -33,7 +33,8 @@ type limit struct {
 	used int64
 }
 
-// detector reads limits from the kernel's files.
+// detector reads limits from the kernel's files. Libraries such as automemlimit give only the lowest
+// limit, without memory.high, swap space, or what other processes use of each limit.
 type detector struct {
 	root   fs.FS
 	mounts []cgroupMount

@@ -20,7 +20,7 @@ type Manager struct {
 }
 
 // FromEnvironment reads the manager's variables and unsets them, so that child processes are not
-// taken for the service.
+// taken for the service. That rules out go-systemd, which reads them for each notification.
 func FromEnvironment() Manager {
 	m := Manager{Socket: os.Getenv("NOTIFY_SOCKET")}
 	usec, err := strconv.ParseInt(os.Getenv("WATCHDOG_USEC"), 10, 64)
