@@ -93,7 +93,7 @@ func (n *Node) allModules() []controller.Module {
 		Env: n.env(), Alerts: n.alerts, Router: n.router, Pulse: n.alerts.Pulse, Address: n.APIAddress, CheckNames: n.checks.Names,
 		OnCall: onCall, Consult: n.term.Consult, Restarting: n.peers.Restarting,
 	})
-	reporter := reports.New(reports.Config{Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, IsDevice: n.devices.IsDevice, Search: n.api.Search})
+	reporter := reports.New(reports.Config{Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, Search: n.api.Search})
 	n.api.Reports = reporter
 	statusPages := statuspages.New(statuspages.Config{Env: n.env(), Decider: n.router.Decider, Timeline: reporter.Timeline, Console: notifier.ConsoleURL})
 	n.api.StatusPages = statusPages
@@ -103,7 +103,7 @@ func (n *Node) allModules() []controller.Module {
 	n.api.Incidents = incidentService
 	n.api.Reviews = review.New(review.Config{Node: n.cfg.Name, Now: n.cfg.Now, Incident: incidentService.GetIncident, History: n.history.History})
 	siteService := sites.New(sites.Config{
-		Env: n.env(), Router: n.router, Audit: n.audit, Links: n.peers.Links, Backups: n.peers.Shelf, History: n.history, IsDevice: n.devices.IsDevice,
+		Env: n.env(), Router: n.router, Audit: n.audit, Links: n.peers.Links, Backups: n.peers.Shelf, History: n.history,
 		Assignment: n.fleet.Containing, Incidents: incidentService.Index, Checks: n.checks, Alerts: n.alerts.Open,
 	})
 	n.api.Sites = siteService
@@ -117,7 +117,7 @@ func (n *Node) allModules() []controller.Module {
 	deviceAlarms := devicealarms.New(devicealarms.Config{Env: n.env(), Alerts: n.alerts, Devices: n.devices, Logs: n.logs})
 	n.devices.Alarms = deviceAlarms
 	trials := sitetrial.New(sitetrial.Config{
-		Env: n.env(), Router: n.router, Authors: n.authors, Sealer: n.sealer, Drivers: n.cfg.Drivers, Alerts: n.alerts.OwnForTrials,
+		Env: n.env(), Router: n.router, Authors: n.authors, Sealer: n.sealer, Alerts: n.alerts.OwnForTrials,
 		Prompt: n.devices.Manager.PromptDevice, CheckDelay: n.checks.LongestDelay,
 	})
 	n.devices.FolderCalls = trials.Calls()
@@ -272,7 +272,7 @@ func (n *Node) compose(context.Context) error {
 	n.correlation = correlation.New(correlation.Config{Env: env, Router: n.router, Logs: n.logs, Searcher: n.searcher, Coverage: n.peers})
 	n.topology = cabling.New(cabling.Config{Env: env, Decider: n.router.Decider, Prompt: n.devices.Manager.PromptDevice})
 	n.checks = checks.New(checks.Config{
-		Env: env, Router: n.router, IsDevice: n.devices.IsDevice, Of: n.devices.Manager.Checks, Drivers: n.cfg.Drivers, Profiles: storedprofiles.In(n.profiles),
+		Env: env, Router: n.router, Of: n.devices.Manager.Checks, Drivers: n.cfg.Drivers, Profiles: storedprofiles.In(n.profiles),
 		Neighbours: n.topology.Neighbours, BackUpSoon: n.backups.NoteChange, Engine: func() checks.Engine { return n.alerts },
 	})
 	n.receivers = receiver.New(receiver.Config{Env: env, Router: n.router, Archive: n.history.Archive(), Healthy: func() bool { return n.api.Healthy() }})
@@ -284,7 +284,7 @@ func (n *Node) compose(context.Context) error {
 		FailedUpgrade: func() (model.Path, bool) { return n.upgrades.FailedSite() },
 	})
 	n.tenants = tenants.New(tenants.Config{
-		Env: env, Policies: n.auth.Policies, Router: n.router, Logs: n.logs, History: n.history, IsDevice: n.devices.IsDevice,
+		Env: env, Policies: n.auth.Policies, Router: n.router, Logs: n.logs, History: n.history,
 		Enrolment: n.peers.Enrolment,
 	})
 	n.mute = mutenodes.New(mutenodes.Config{Env: env, Alerts: n.alerts, Mounts: n.peers.AllMounts})
@@ -295,7 +295,7 @@ func (n *Node) compose(context.Context) error {
 		History: n.history, Alerts: n.alertsAPI(),
 		Status: n.status, AdjustTLS: n.acme.AdjustTLS,
 	})
-	n.catalog = catalog.New(catalog.Config{Env: env, Router: n.router, API: n.api, IsDevice: n.devices.IsDevice, Status: n.status.Fill})
+	n.catalog = catalog.New(catalog.Config{Env: env, Router: n.router, API: n.api, Status: n.status.Fill})
 	n.api.Catalog = n.catalog
 	n.cluster = cluster.New(cluster.Config{
 		Env: env, Options: &n.cfg, Doors: n.listeners, Auth: n.auth, Term: n.term, Found: n.found, HostsChanged: n.api.CoverMembers,
@@ -357,7 +357,7 @@ func (n *Node) register(context.Context) error {
 	}
 	n.deviceSchemas = make(map[model.SchemaHash]bool)
 	for name, kind := range n.kinds {
-		if n.devices.IsDevice(name) {
+		if n.kinds.IsDevice(name) {
 			n.deviceSchemas[kind.Schema.Hash] = true
 		}
 	}

@@ -35,7 +35,7 @@ func kindsPage(n *Node) string {
 		variables := variableRows(s)
 		functions := functionRows(s)
 		switch {
-		case n.devices.IsDevice(s.Kind):
+		case n.kinds.IsDevice(s.Kind):
 			fmt.Fprintf(&page, "See its [settings](device-settings.md#%s), and what [all devices](#all-devices) have.\n", s.Kind)
 			variables = withoutRows(variables, sharedVariables)
 			functions = withoutRows(functions, sharedFunctions)

@@ -38,7 +38,7 @@ func otherSettingsPage(n *Node) string {
 	page.WriteString("# Settings of other kinds\n\n" + settingsIntroduction)
 	for _, s := range declaredKinds(n) {
 		rows := settingRows(s)
-		if n.devices.IsDevice(s.Kind) || len(rows) == 0 {
+		if n.kinds.IsDevice(s.Kind) || len(rows) == 0 {
 			continue
 		}
 

@@ -56,7 +56,7 @@ func markdownTable(columns string, rows []string) string {
 }
 
 func deviceKinds(n *Node) []*model.Schema {
-	return slices.DeleteFunc(declaredKinds(n), func(s *model.Schema) bool { return !n.devices.IsDevice(s.Kind) })
+	return slices.DeleteFunc(declaredKinds(n), func(s *model.Schema) bool { return !n.kinds.IsDevice(s.Kind) })
 }
 
 // sharedRows returns the rows whose name every kind of device has, in the wording that most have.

@@ -111,7 +111,7 @@ func TestTenantReachesOnlyItsAllowList(t *testing.T) {
 				tcp, udp, hits := trap(t, func(net.Conn) {})
 				p := pointed{kind, fmt.Sprintf("%s/devices/%s-%d", acme.home, kind, i), hits}
 				settings = strings.NewReplacer("TCP", tcp, "UDP", udp).Replace(settings)
-				if c.devices.IsDevice(kind) {
+				if c.kinds.IsDevice(kind) {
 					settings += " poll_interval=1s"
 				}
 				c.ok(acme.token, "create "+p.path+" "+kind, strings.Fields(settings)...)
@@ -119,7 +119,7 @@ func TestTenantReachesOnlyItsAllowList(t *testing.T) {
 			}
 		}
 		for _, p := range all {
-			if c.devices.IsDevice(p.kind) {
+			if c.kinds.IsDevice(p.kind) {
 				c.untilError(p.path, notAllowed)
 			} else {
 				c.refuses(notAllowed, acme.token, "call "+p.path+connects(p.kind))
@@ -138,7 +138,7 @@ func TestTenantReachesOnlyItsAllowList(t *testing.T) {
 				continue
 			}
 			c.eventually(func() string { return p.path + " does not reach an allowed address" }, func() bool {
-				if !c.devices.IsDevice(p.kind) {
+				if !c.kinds.IsDevice(p.kind) {
 					c.command(acme.token, "call "+p.path+connects(p.kind))
 				}
 				return p.hits.Load() > 0

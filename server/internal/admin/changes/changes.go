@@ -40,7 +40,6 @@ var SystemSettings = []model.Setting{
 
 // Devices is what the module needs to know of devices.
 type Devices interface {
-	IsDevice(kind string) bool
 	// Part reports whether a device has discovered a context.
 	Part(*tree.Context) (controller.Kind, bool)
 }

@@ -259,7 +259,7 @@ func (d *entryBuilder) remove(ctx context.Context, c *tree.Context) {
 
 	e := d.add(opRemove, c)
 	e.Items, e.Written.Value = items, valueOf(c, field{Name: writtenByFunctions[e.Kind]})
-	if !d.cfg.Devices.IsDevice(e.Kind) {
+	if !d.cfg.Kinds.IsDevice(e.Kind) {
 		return
 	}
 	e.Learned = d.cfg.Checks.LearnedOf(c.ID)

@@ -97,7 +97,7 @@ func (s *Service) list(ctx context.Context, v *viewer, q *query) (*answer, error
 func (s *Service) addCommands(ctx context.Context, v *viewer, q *query, arrived map[model.Path]model.Time, a *answer) error {
 	after := s.auditRowBefore(ctx, q.Since)
 	for _, path := range q.Paths {
-		if c, there := s.cfg.Tree.Lookup(path); !there || !controller.Own(&c) || !s.cfg.Devices.IsDevice(c.Schema.Kind) {
+		if c, there := s.cfg.Tree.Lookup(path); !there || !controller.Own(&c) || !s.cfg.Kinds.IsDevice(c.Schema.Kind) {
 			continue
 		}
 		since := q.Since

@@ -42,7 +42,7 @@ func (d *entryBuilder) saveSecret(ctx context.Context, c *tree.Context, name str
 	switch {
 	case c.Schema.Kind == kindAssignment:
 		goBy = []string{runas.SettingAuthor}
-	case d.cfg.Devices.IsDevice(c.Schema.Kind):
+	case d.cfg.Kinds.IsDevice(c.Schema.Kind):
 		goBy = d.cfg.Kinds.Declared(c.Schema.Kind).SettingsThat(model.DirectsSecrets)
 	default:
 		return true

@@ -37,7 +37,7 @@ func (h *handover) carry(ctx context.Context, dryRun bool) (carried []tree.Conte
 		for _, c := range h.referrers(root, hop.Node, device.Path) {
 			declared := h.cfg.Kinds.Declared(c.Schema.Kind)
 			mentions := mentionsIn(&c, declared, texts, h.move)
-			isDevice := h.cfg.IsDevice(c.Schema.Kind)
+			isDevice := h.cfg.Kinds.IsDevice(c.Schema.Kind)
 			switch {
 			case !h.seesAllOf(&c), c.Schema.Kind == kindMeterChange, c.Schema.Kind == meterscope.Kind: // see meters.go
 			case isOwner && isDevice:

@@ -100,7 +100,7 @@ func (h *handover) findDevice() error {
 	if err := h.cfg.Router.Decide(h.who, access.Entity{Path: at.Path, Kind: device.Schema.Kind}, model.RightConfigure, true).Err(opHandOver, at); err != nil {
 		return err
 	}
-	if !h.cfg.IsDevice(device.Schema.Kind) {
+	if !h.cfg.Kinds.IsDevice(device.Schema.Kind) {
 		return model.Errorf(model.KindUnsupported, "only a device can be handed over, and this is of the kind %s", device.Schema.Kind)
 	}
 	if h.cfg.History.HasHeir(device.ID) {

@@ -75,7 +75,7 @@ func timeText(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 func (s *Service) addContexts(list *inventory, who access.Principal, point model.Path) {
 	var all []tree.Context
 	s.cfg.Tree.Walk(point, nil, func(c *tree.Context) bool {
-		if kind := c.Schema.Kind; s.cfg.IsDevice(kind) || kind == access.KindOpenAlert || kind == controller.KindNode {
+		if kind := c.Schema.Kind; s.cfg.Kinds.IsDevice(kind) || kind == access.KindOpenAlert || kind == controller.KindNode {
 			all = append(all, *c)
 		}
 		return true

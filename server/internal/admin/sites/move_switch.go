@@ -177,7 +177,7 @@ func (s *Service) compareRoutes(ctx context.Context, who access.Principal, m *si
 	}
 
 	// An export grants one right for everything, so checking one ordinary context is enough.
-	at := slices.IndexFunc(contexts, func(c tree.Context) bool { return s.cfg.IsDevice(c.Schema.Kind) || c.Schema.Kind == "devices" })
+	at := slices.IndexFunc(contexts, func(c tree.Context) bool { return s.cfg.Kinds.IsDevice(c.Schema.Kind) || c.Schema.Kind == "devices" })
 	if at < 0 {
 		return moveStatus{}, false
 	}

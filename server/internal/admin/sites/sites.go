@@ -42,8 +42,6 @@ type Config struct {
 	History   *history.History
 	Checks    *checks.Service
 	Alerts    func() []*alerts.Alert // the open ones
-	// IsDevice reports whether a kind is that of one of this node's drivers.
-	IsDevice func(kind string) bool
 	// Assignment returns the fleet assignment that contains a mounted context.
 	Assignment func(*tree.Context) (tree.Context, bool)
 }

@@ -39,7 +39,6 @@ type Config struct {
 	Router   *router.Router
 	Logs     *eventlog.Logs
 	History  History
-	IsDevice func(kind string) bool
 
 	Enrolment *enrolment.Enrolment
 }

@@ -38,7 +38,7 @@ func (h *slowHistory) Forget(_ context.Context, below model.Path) (done bool, er
 func start(t *testing.T, history *slowHistory) *moduletest.Node {
 	return moduletest.Start(t, func(n *moduletest.Node) []controller.Module {
 		s := New(Config{
-			Env: n.Env, Policies: n.Auth.Policies, Router: n.Router, Logs: n.Logs, History: history, IsDevice: func(string) bool { return false },
+			Env: n.Env, Policies: n.Auth.Policies, Router: n.Router, Logs: n.Logs, History: history,
 		})
 		n.Commits.Room = func(changes []store.Change) error { return s.Admit(changes, nil) }
 		return []controller.Module{

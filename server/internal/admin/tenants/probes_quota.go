@@ -57,7 +57,7 @@ func (s *Service) countable(point model.Path, rows []peering.Row) map[model.Path
 	for i := range rows {
 		row := &rows[i]
 		if path, err := point.Join(row.Path); err == nil && countsAgainstQuota(&tree.Context{Schema: row.Schema, Settings: row.Settings}) {
-			found[path] = reservation{s.IsDevice(row.Schema.Kind), time.Now().Add(reservedFor)}
+			found[path] = reservation{s.Kinds.IsDevice(row.Schema.Kind), time.Now().Add(reservedFor)}
 		}
 	}
 	return found
@@ -71,9 +71,9 @@ func (s *Service) AdmitForwarded(point model.Path, q *router.Request) error {
 		c, there := s.Tree.Lookup(e.Path)
 		switch {
 		case e.Op == controller.OpCreate && !there:
-			wanted[e.Path] = reservation{device: s.IsDevice(e.Kind)}
+			wanted[e.Path] = reservation{device: s.Kinds.IsDevice(e.Kind)}
 		case e.Op == controller.OpRemove && there:
-			freed.add(s.IsDevice(c.Schema.Kind))
+			freed.add(s.Kinds.IsDevice(c.Schema.Kind))
 		}
 	}
 	tenant, inside := isolation.Above(s.Tree, point)

@@ -47,7 +47,7 @@ func (s *Service) usageOf(tenant *tree.Context, a *account) usage {
 		a.countedAt = time.Now()
 		s.Tree.Walk(tenant.Path, nil, func(c *tree.Context) bool {
 			if c.Path != tenant.Path && countsAgainstQuota(c) {
-				a.usage.add(s.IsDevice(c.Schema.Kind))
+				a.usage.add(s.Kinds.IsDevice(c.Schema.Kind))
 				delete(a.reserved, c.Path)
 			}
 			a.mounted = a.mounted || !controller.Own(c)

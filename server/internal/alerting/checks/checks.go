@@ -20,8 +20,7 @@ import (
 // Config is what the module needs of a node.
 type Config struct {
 	controller.Env
-	Router   *router.Router
-	IsDevice func(kind string) bool
+	Router *router.Router
 	// Of returns the checks of a running device, as devices.Checked does.
 	Of       func(model.ContextID) ([]profiles.DeviceCheck, bool)
 	Drivers  []devices.Driver

@@ -47,7 +47,7 @@ func (s *Service) drill(ctx context.Context, at *tree.Context, by access.Princip
 	}
 
 	switch device, there := s.cfg.Tree.Lookup(path); {
-	case !there || !s.cfg.IsDevice(device.Schema.Kind):
+	case !there || !s.cfg.Kinds.IsDevice(device.Schema.Kind):
 		return nil, invalid.Input("name one device, like /devices/pump", "a drill needs a device")
 	case length < minDrill || length > maxDrill:
 		return nil, invalid.Input("use 10s to 4h", "a drill cannot last %s", length)

@@ -123,7 +123,7 @@ func (s *Service) apply(c *tree.Context) {
 		if err != nil {
 			s.cfg.Log.Error("an override cannot be used", "path", c.Path, "error", err)
 		}
-	case s.cfg.IsDevice(c.Schema.Kind) && Beside(c.Path, controller.DevicesPath).Contains(c.Path):
+	case s.cfg.Kinds.IsDevice(c.Schema.Kind) && Beside(c.Path, controller.DevicesPath).Contains(c.Path):
 		d := s.devices[c.Path]
 		disabled := !c.SettingNamed(devices.SettingEnabled).Bool()
 		if d == nil || d.id != c.ID {

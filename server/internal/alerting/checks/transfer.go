@@ -97,7 +97,7 @@ func (s *Service) configurable(by access.Principal, path model.Path) (model.Cont
 		return model.ContextID{}, err
 	}
 	c, there := s.cfg.Tree.Lookup(path)
-	if !there || !s.cfg.IsDevice(c.Schema.Kind) {
+	if !there || !s.cfg.Kinds.IsDevice(c.Schema.Kind) {
 		return model.ContextID{}, invalid.Input("name one device, like /devices/switch", "the path is not a device")
 	}
 	return c.ID, nil

@@ -38,8 +38,7 @@ type Hub struct {
 	events   eventLog         // nil if the node stores no events
 	alerts   eventLog         // the alert log
 	history  history          // nil if it records nothing
-	kinds    map[string]bool  // the kinds that are devices
-	allKinds controller.Kinds // all kinds of the node
+	kinds    controller.Kinds // all kinds of the node
 	log      hclog.Logger
 	router   *router.Router
 	profiles *profiles.Registry
@@ -97,9 +96,9 @@ type Config struct {
 // New returns the module. Devices start when it runs.
 func New(cfg Config) (*Hub, error) {
 	h := &Hub{
-		tree: cfg.Tree, store: cfg.Store, values: cfg.Values, commits: cfg.Commits, allKinds: cfg.Kinds, log: cfg.Log.Named("devices"),
+		tree: cfg.Tree, store: cfg.Store, values: cfg.Values, commits: cfg.Commits, kinds: cfg.Kinds, log: cfg.Log.Named("devices"),
 		router: cfg.Router, profiles: cfg.Profiles, events: cfg.Events, alerts: cfg.Alerts, history: cfg.History,
-		drivers: cfg.Drivers, wake: make(chan struct{}, 1), kinds: map[string]bool{},
+		drivers: cfg.Drivers, wake: make(chan struct{}, 1),
 		specs: map[model.ContextID]devices.Spec{}, touched: map[model.ContextID]bool{}, replaced: map[model.ContextID]bool{},
 		schemas: map[*model.Schema]*model.Schema{}, scraped: map[model.Path]*scrapeTarget{}, deviceSinks: map[model.ContextID]*deviceSink{},
 	}
@@ -117,9 +116,6 @@ func New(cfg Config) (*Hub, error) {
 	h.Manager, err = devices.New(options)
 	if err != nil {
 		return nil, err
-	}
-	for _, schema := range h.Manager.Schemas() {
-		h.kinds[schema.Kind] = true
 	}
 	return h, nil
 }
@@ -164,7 +160,7 @@ func (h *Hub) observe(changed []tree.Context, removed []tree.Tombstone) {
 				h.pendingByParent.Delete(id)
 			}
 		}
-		if h.kinds[removed[i].Kind] {
+		if h.kinds.IsDevice(removed[i].Kind) {
 			h.touched[id], h.replaced[id] = true, true
 			delete(h.deviceSinks, id)
 			h.Alarms.Forget(id)
@@ -175,7 +171,7 @@ func (h *Hub) observe(changed []tree.Context, removed []tree.Tombstone) {
 		if p := h.sinks.Get(changed[i].ID); p != nil {
 			p.created(&changed[i])
 		}
-		if h.kinds[changed[i].Schema.Kind] {
+		if h.kinds.IsDevice(changed[i].Schema.Kind) {
 			h.touched[changed[i].ID] = true
 		}
 	}
@@ -279,7 +275,7 @@ func (h *Hub) Device(id model.ContextID) (tree.Context, bool) {
 	for _, path := range h.tree.ByID(id) {
 		c, exists := h.tree.Lookup(path)
 		own := exists && controller.Own(&c) && c.ID == id
-		if own && h.kinds[c.Schema.Kind] && folderOf(h.tree, path).Contains(path) {
+		if own && h.kinds.IsDevice(c.Schema.Kind) && folderOf(h.tree, path).Contains(path) {
 			return c, true
 		}
 	}
@@ -380,7 +376,7 @@ func (h *Hub) checkParent(p *controller.Proposal, parent model.Value) error {
 		if !exists {
 			return nil
 		}
-		switch isDevice := controller.Own(&c) && h.kinds[c.Schema.Kind]; {
+		switch isDevice := controller.Own(&c) && h.kinds.IsDevice(c.Schema.Kind); {
 		case !isDevice && generation == 0:
 			return devices.BadSetting(devices.SettingParent, "%s is not a device of this node", to.Path)
 		case !isDevice: // the caller may not see it
@@ -402,7 +398,7 @@ func (h *Hub) checkHiddenChildren(p *controller.Proposal) error {
 
 	hasHidden := false
 	p.Tree.Walk(folder, nil, func(c *tree.Context) bool {
-		if h.kinds[c.Schema.Kind] {
+		if h.kinds.IsDevice(c.Schema.Kind) {
 			parent, _ := c.SettingNamed(devices.SettingParent).Ref()
 			hasHidden = parent.Path == p.Path && !sight.Sees(access.Entity{Path: c.Path, Kind: c.Schema.Kind})
 		}

@@ -288,7 +288,7 @@ func (h *Hub) hints(drivers []devices.Driver, texts map[string]string) (map[stri
 	hints := map[string]devices.Settings{}
 	used := map[string]bool{}
 	for _, d := range drivers {
-		schema := h.allKinds[d.Kind()].Schema
+		schema := h.kinds[d.Kind()].Schema
 		hints[d.Kind()] = devices.Settings{}
 		for name, text := range texts {
 			at := schema.SettingIndex(name)
@@ -357,7 +357,7 @@ func (k *folderController) resultTable(ctx context.Context, request *discoveryRe
 
 // shownSettings formats a discovered device's settings as command-line arguments, without secrets.
 func (h *Hub) shownSettings(s *devices.Sighting) string {
-	schema := h.allKinds[s.Kind].Schema
+	schema := h.kinds[s.Kind].Schema
 	var texts []string
 	for _, name := range sortedKeys(s.Settings) {
 		if at := schema.SettingIndex(name); at >= 0 && !schema.Settings[at].Secret {

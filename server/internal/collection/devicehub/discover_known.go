@@ -28,7 +28,7 @@ type knownDevices map[equipmentKey]model.Path
 // callback of a walk must not.
 func (h *Hub) ownDevices() (all []tree.Context) {
 	h.tree.Walk(controller.DevicesPath, nil, func(c *tree.Context) bool {
-		if controller.Own(c) && h.kinds[c.Schema.Kind] {
+		if controller.Own(c) && h.kinds.IsDevice(c.Schema.Kind) {
 			all = append(all, *c)
 		}
 		return true

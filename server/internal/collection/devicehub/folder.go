@@ -146,7 +146,7 @@ func (k *folderController) profiles() model.Value {
 // publish publishes consecutive variables of /devices, starting at index first.
 func (h *Hub) publish(first int, values ...model.Value) {
 	c, exists := h.tree.Lookup(controller.DevicesPath)
-	if !exists || c.Schema.Hash != h.allKinds[controller.KindDevices].Schema.Hash {
+	if !exists || c.Schema.Hash != h.kinds[controller.KindDevices].Schema.Hash {
 		return
 	}
 	var batch tree.Batch

@@ -15,7 +15,7 @@ func (h *Hub) Module() controller.Module {
 	folder := &folderController{hub: h, discovery: &h.discovery}
 	schema := DevicesSchema
 	schema.Traits.Counts = func(kind string) bool {
-		declared, known := h.allKinds[kind]
+		declared, known := h.kinds[kind]
 		return !known || declared.Folder == controller.DevicesPath
 	}
 	m := controller.Module{
@@ -37,9 +37,6 @@ func (h *Hub) Module() controller.Module {
 	}
 	return m
 }
-
-// IsDevice reports whether a kind is that of a driver.
-func (h *Hub) IsDevice(kind string) bool { return h.kinds[kind] }
 
 // driver returns the driver of a kind, or nil.
 func (h *Hub) driver(kind string) devices.Driver {

@@ -59,7 +59,7 @@ func (h *Hub) deviceAbove(at *tree.Context) (tree.Context, bool) {
 		return tree.Context{}, false
 	}
 	for above := at.Path.Parent(); above != folder && !above.IsRoot(); above = above.Parent() {
-		if c, exists := h.tree.Lookup(above); exists && controller.Own(&c) && h.kinds[c.Schema.Kind] {
+		if c, exists := h.tree.Lookup(above); exists && controller.Own(&c) && h.kinds.IsDevice(c.Schema.Kind) {
 			return c, true
 		}
 	}
@@ -78,7 +78,7 @@ func (h *Hub) checkPart(schema *model.Schema, given []store.Setting) error {
 	if len(schema.Settings) > 0 && len(given) == 0 {
 		return model.Errorf(model.KindInvalid, "a %s is created by its device, and cannot have settings", schema.Kind)
 	}
-	if _, taken := h.allKinds[schema.Kind]; taken && schema.Kind != controller.KindFolder {
+	if _, taken := h.kinds[schema.Kind]; taken && schema.Kind != controller.KindFolder {
 		return model.Errorf(model.KindInvalid, "a device cannot create contexts of the kind %s, which is reserved for users", schema.Kind)
 	}
 	return nil
@@ -89,5 +89,5 @@ func (h *Hub) checkPart(schema *model.Schema, given []store.Setting) error {
 // the device opens.
 func (h *Hub) Fits(at *tree.Context, kind *model.Schema) bool {
 	_, part := h.deviceAbove(at)
-	return part || h.kinds[kind.Kind] && devices.Fits(kind, at.Schema)
+	return part || h.kinds.IsDevice(kind.Kind) && devices.Fits(kind, at.Schema)
 }

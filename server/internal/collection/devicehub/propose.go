@@ -98,20 +98,20 @@ func (h *Hub) inspect(ctx context.Context, c *candidate, texts map[string]string
 func (h *Hub) candidatesFor(at parsedAddress, kind string, hints map[string]string) ([]*candidate, error) {
 	all := slices.DeleteFunc(at.candidates(), func(c *candidate) bool {
 		otherVersion := c.version != "" && hints["version"] != ""
-		return !h.kinds[c.kind] || otherVersion || c.kind != cmp.Or(kind, c.kind)
+		return !h.kinds.IsDevice(c.kind) || otherVersion || c.kind != cmp.Or(kind, c.kind)
 	})
 	if len(all) == 0 {
 		return nil, devices.BadSetting("kind", "%.64q is not tried at such an address: http and prometheus take any, snmp a host, tcp a host with a port, and ping one without", kind)
 	}
 
 	for _, name := range sortedKeys(hints) {
-		all = slices.DeleteFunc(all, func(c *candidate) bool { return h.allKinds[c.kind].Schema.SettingIndex(name) < 0 })
+		all = slices.DeleteFunc(all, func(c *candidate) bool { return h.kinds[c.kind].Schema.SettingIndex(name) < 0 })
 		if len(all) == 0 {
 			return nil, devices.BadSetting("hints", "no kind that is tried at such an address has the settings %.200s", strings.Join(sortedKeys(hints), " and "))
 		}
 
 		for _, c := range all {
-			schema := h.allKinds[c.kind].Schema
+			schema := h.kinds[c.kind].Schema
 			guessesScheme := (at.url == nil || at.schemeless) && addressSettings[c.kind] == "url"
 			switch {
 			case name == addressSettings[c.kind]:

@@ -42,7 +42,7 @@ func (h *Hub) checkSecretsRedirect(p *controller.Proposal, before devices.Settin
 // changedDestination returns a setting that the proposal changes and that determines where secrets
 // are sent, or "".
 func (h *Hub) changedDestination(p *controller.Proposal) string {
-	for _, name := range h.allKinds.Declared(p.Schema.Kind).SettingsThat(model.DirectsSecrets) {
+	for _, name := range h.kinds.Declared(p.Schema.Kind).SettingsThat(model.DirectsSecrets) {
 		if changesSetting(p, name) {
 			return name
 		}

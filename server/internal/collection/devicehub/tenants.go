@@ -23,7 +23,7 @@ func (h *Hub) devicesOfTenants(changed []tree.Context) (ids []model.ContextID) {
 			continue
 		}
 		h.tree.Walk(changed[i].Path, nil, func(c *tree.Context) bool {
-			if h.kinds[c.Schema.Kind] {
+			if h.kinds.IsDevice(c.Schema.Kind) {
 				ids = append(ids, c.ID)
 			}
 			return true

@@ -40,7 +40,7 @@ var testFunction = model.Function{
 func (k *folderController) test(ctx context.Context, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
 	h := k.hub
 	kind := devices.Argument(arguments, "kind").Text()
-	if testable := h.allKinds.Where(func(t *model.Traits) bool { return t.Testable }); !slices.Contains(testable, kind) {
+	if testable := h.kinds.Where(func(t *model.Traits) bool { return t.Testable }); !slices.Contains(testable, kind) {
 		return nil, &model.Error{
 			Kind: model.KindUnsupported, Detail: "only these kinds can be tested before they are created: " + strings.Join(testable, ", "),
 			Remedy: "create the device, and call its function " + devices.FunctionPollNow,
@@ -71,7 +71,7 @@ func (k *folderController) test(ctx context.Context, arguments []model.Argument,
 // typedSettings returns the settings of a device, by name and as the arguments that create it.
 func (h *Hub) typedSettings(kind string, texts map[string]string) (devices.Settings, []model.Argument, error) {
 	var arguments []model.Argument
-	settings, schema := devices.Settings{}, h.allKinds[kind].Schema
+	settings, schema := devices.Settings{}, h.kinds[kind].Schema
 	for _, name := range sortedKeys(texts) {
 		at := schema.SettingIndex(name)
 		if at < 0 {

@@ -11,7 +11,7 @@ import (
 // keeps the variables of its profile, so that their last values outlast the upgrade: one that sends
 // its values may not do so again for a day. It gets its current shape when it opens.
 func (h *Hub) KeepShape(at *tree.Context, kind *model.Schema) *model.Schema {
-	if !h.kinds[kind.Kind] || len(at.Schema.Variables) <= len(kind.Variables) {
+	if !h.kinds.IsDevice(kind.Kind) || len(at.Schema.Variables) <= len(kind.Variables) {
 		return kind
 	}
 
@@ -25,7 +25,7 @@ func (h *Hub) KeepShape(at *tree.Context, kind *model.Schema) *model.Schema {
 
 // KeepValues reads the last values of a device that is about to be rebound. The result puts them back.
 func (h *Hub) KeepValues(before *tree.Context) (restore func()) {
-	if !h.kinds[before.Schema.Kind] {
+	if !h.kinds.IsDevice(before.Schema.Kind) {
 		return func() {}
 	}
 

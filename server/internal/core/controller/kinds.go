@@ -148,6 +148,11 @@ func (k Kinds) Declared(kind string) *model.Schema {
 	return model.Undeclared(kind)
 }
 
+// IsDevice reports whether a kind is that of one of this node's drivers.
+func (k Kinds) IsDevice(kind string) bool {
+	return k.Declared(kind).Traits.Status == model.ByDeviceState
+}
+
 // Where returns the sorted names of the kinds whose traits meet a condition.
 func (k Kinds) Where(holds func(*model.Traits) bool) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(k)), func(kind string) bool { return !holds(&k.Declared(kind).Traits) })

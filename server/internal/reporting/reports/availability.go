@@ -24,7 +24,7 @@ func share(part, whole time.Duration) any {
 func (r *run) availability(ctx context.Context) error {
 	all, err := r.seriesOf(ctx, func(s *model.Schema) []string {
 		// Of a removed device, only the variables that have history are known.
-		usesDeviceState := r.condition == nil && (isDevice(s) || r.cfg.IsDevice(s.Kind))
+		usesDeviceState := r.condition == nil && (isDevice(s) || r.cfg.Kinds.IsDevice(s.Kind))
 		if usesDeviceState && s.VariableIndex(devices.VariableState) >= 0 {
 			return []string{devices.VariableState}
 		}

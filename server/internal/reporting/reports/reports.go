@@ -35,8 +35,6 @@ type Config struct {
 	History *history.History
 	Query   *query.Engine
 	Notify  *notify.Service
-	// IsDevice reports whether a kind has a driver.
-	IsDevice func(kind string) bool
 	// Search searches the event logs of all tiers with the rights of the caller in ctx.
 	Search func(ctx context.Context, q *apiv1.SearchRequest) (*apiv1.SearchResponse, error)
 }

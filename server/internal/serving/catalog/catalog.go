@@ -25,8 +25,6 @@ type Config struct {
 	controller.Env
 	Router *router.Router
 	API    *api.API
-	// IsDevice reports whether a kind is that of one of this node's drivers.
-	IsDevice func(kind string) bool
 	// Status fills in the status of entries.
 	Status func(who access.Principal, entries []*apiv1.Entry)
 }
@@ -61,7 +59,7 @@ func (c *Catalog) Module() controller.Module {
 
 // isDevice also goes by the schema, because a mounted device may be of a driver that this node lacks.
 func (c *Catalog) isDevice(s *model.Schema) bool {
-	return c.cfg.IsDevice(s.Kind) || s.VariableIndex(devices.VariableStateSince) >= 0 && s.VariableIndex(devices.VariablePolls) >= 0
+	return c.cfg.Kinds.IsDevice(s.Kind) || s.VariableIndex(devices.VariableStateSince) >= 0 && s.VariableIndex(devices.VariablePolls) >= 0
 }
 
 // pathOrRoot parses an optional path.

@@ -46,7 +46,7 @@ func (t *Trials) connectionIn(c *tree.Context, all map[string]model.Typed) map[s
 	var found map[string]model.Typed
 	for name, v := range all {
 		connects := declared.Declared(name).Means.Has(model.Connects) || c.Schema.Settings[c.Schema.SettingIndex(name)].Secret
-		if declared.Traits.Status != model.ByDeviceState || !connects {
+		if !t.cfg.Kinds.IsDevice(c.Schema.Kind) || !connects {
 			continue
 		}
 		if found == nil {

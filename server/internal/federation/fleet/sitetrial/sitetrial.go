@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/devices"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/server/internal/core/controller"
@@ -37,7 +36,6 @@ type Config struct {
 	Router  *router.Router
 	Authors *runas.Remote
 	Sealer  *pki.Sealer
-	Drivers []devices.Driver
 	Alerts  func() []Alert
 	// Prompt schedules a device to be polled soon.
 	Prompt func(model.ContextID)
@@ -49,7 +47,6 @@ type Config struct {
 // Trials is the module.
 type Trials struct {
 	cfg     Config
-	drivers map[string]devices.Driver // by kind
 	wake    chan struct{}
 	awaited atomic.Bool // a trial waits for its batch
 
@@ -60,11 +57,7 @@ type Trials struct {
 // New makes the module.
 func New(cfg Config) *Trials {
 	cfg.Log = cfg.Log.Named("fleet")
-	t := &Trials{cfg: cfg, drivers: map[string]devices.Driver{}, wake: make(chan struct{}, 1), all: map[string]*record{}}
-	for _, d := range cfg.Drivers {
-		t.drivers[d.Kind()] = d
-	}
-	return t
+	return &Trials{cfg: cfg, wake: make(chan struct{}, 1), all: map[string]*record{}}
 }
 
 // Module registers it with a node.

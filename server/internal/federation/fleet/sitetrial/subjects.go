@@ -142,7 +142,7 @@ func (t *Trials) noteAfter(ctx context.Context, who access.Principal, r *record,
 	existed := p.ID == c.ID
 	p.ID = c.ID
 	subject.Delay = max(delayOf(&c), t.cfg.CheckDelay(&c))
-	if t.drivers[c.Schema.Kind] != nil {
+	if t.cfg.Kinds.IsDevice(c.Schema.Kind) {
 		subject.Interval = c.SettingNamed(devices.SettingPollInterval).Duration()
 	}
 	private := r.secrets[p.Path]
@@ -180,7 +180,7 @@ func (t *Trials) watched(c *tree.Context) (count int) {
 		return 0
 	case isDefinition && c.SettingNamed("watch").Text() != "":
 		return int(t.cfg.Variable(c.Path, "watched").Int64())
-	case t.drivers[c.Schema.Kind] == nil:
+	case !t.cfg.Kinds.IsDevice(c.Schema.Kind):
 		return 1
 	case t.cfg.Variable(c.Path, devices.VariableState).Text() != devices.StateOK:
 		return 0
