@@ -5,6 +5,7 @@ import (
 
 	"banyan/model"
 	"banyan/store"
+	"banyan/store/eventlog"
 	"banyan/tree"
 )
 
@@ -20,7 +21,7 @@ type Committer interface {
 	// confirmed. The others follow it. Events have their own queue, so that a flood does not delay
 	// commits; Record blocks while that queue is full. Errors are those of Submit. After an unknown
 	// outcome, a retry may store the events twice.
-	Record(ctx context.Context, recording store.Recording) (model.Position, error)
+	Record(ctx context.Context, recording eventlog.Recording) (model.Position, error)
 	// Run works until ctx ends or a write fails. Commits that are still queued are then refused.
 	Run(ctx context.Context) error
 	// Failed is closed when a write has failed. Nothing is confirmed afterwards, and the process

@@ -164,7 +164,7 @@ func (g *Group) plainFiles(more ...string) (files []fileHeader, err error) {
 // serveCopies lists the leader's files, and sends those that a follower then asks for.
 func (g *Group) serveCopies(conn net.Conn) error {
 	t := g.term.Load()
-	caches, open := g.store.Caches()
+	caches, open := g.store.Mirrors().Caches()
 	if t == nil || !open || !t.isServing() {
 		return refuse(conn, errNoLeader)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"banyan/model"
 	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // MaxDifferences is how many differences are listed. The rest are counted.
@@ -110,7 +111,7 @@ func (t *Term) Difference(ctx context.Context, name string) (listed []Difference
 }
 
 // lostEvents adds the events that one side has in files which the other has lost.
-func (d *differences) lostEvents(member, leader []store.Holding) {
+func (d *differences) lostEvents(member, leader []eventlog.Holding) {
 	describe := func(key model.EventKey) string { return fmt.Sprintf("files with events up to %s", key.Time()) }
 	for kind := range min(len(member), len(leader)) {
 		if key := member[kind].Supplies(&leader[kind]); key > 0 {

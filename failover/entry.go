@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"banyan/model"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // entryKind says what an entry of the replicated log holds.
@@ -29,7 +29,7 @@ type entry struct {
 
 	log       model.Log // this and the next two fields are for entryEvents
 	epoch     model.Epoch
-	retention store.Retention
+	retention eventlog.Retention
 
 	items [][]byte
 }
@@ -68,7 +68,7 @@ func parseEntry(raw []byte) (*entry, error) {
 
 	e := &entry{
 		kind: entryKind(head[0]), term: head[1], firstChange: head[2], log: model.Log(head[3]),
-		epoch: model.Epoch{Ordinal: head[4], Random: head[5]}, retention: store.Retention{Age: time.Duration(head[6]), Bytes: int64(head[7])},
+		epoch: model.Epoch{Ordinal: head[4], Random: head[5]}, retention: eventlog.Retention{Age: time.Duration(head[6]), Bytes: int64(head[7])},
 	}
 	for len(raw) > 0 {
 		n, size := binary.Uvarint(raw)

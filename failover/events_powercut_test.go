@@ -14,14 +14,14 @@ import (
 	"banyan/fault/disk"
 	"banyan/internal/needs"
 	"banyan/internal/seedtest"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // eventsDir is the directory of the process that records events, in its environment.
 const eventsDir = "BANYAN_EVENTS_DIR"
 
 // smallSegments lets a one-second process start, seal and drop many segments.
-var smallSegments = store.EventLogConfig{SegmentBytes: 128 << 10}
+var smallSegments = eventlog.Config{SegmentBytes: 128 << 10}
 
 // TestPowerCutsOfEvents cuts the power at a random disk step of an event log, 20 times or as often as
 // the environment variable CUTS says: during a write, while a segment is started, sealed or dropped,
@@ -71,7 +71,7 @@ func TestPowerCutsOfEvents(t *testing.T) {
 // checkEvents looks for what was confirmed, and says how many of them were dropped.
 func checkEvents(t *testing.T, dir string, confirmed map[string]uint64) (dropped uint64) {
 	t.Helper()
-	_, events, stop := recorderWith(t, dir, smallSegments, store.Retention{})
+	_, events, stop := recorderWith(t, dir, smallSegments, eventlog.Retention{})
 	stats, err := events.Stats(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -103,7 +103,7 @@ func TestEventProcess(t *testing.T) {
 		t.Skip("TestPowerCutsOfEvents runs this in a process of its own")
 	}
 	confirmed := os.NewFile(3, "confirmed")
-	keep := store.Retention{}
+	keep := eventlog.Retention{}
 	if number(t, killNext, 0)%4 == 3 { // everything is older than that: segments go as soon as they are sealed
 		keep.Age = time.Minute
 	}

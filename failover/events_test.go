@@ -12,28 +12,29 @@ import (
 	"banyan/failover"
 	"banyan/model"
 	"banyan/store"
+	"banyan/store/eventlog"
 	"banyan/tree"
 )
 
 // recorder is a Solo that runs, with its event log.
-func recorder(t *testing.T, dir string, fault func(string) error) (*failover.Solo, *store.EventLog, func() error) {
+func recorder(t *testing.T, dir string, fault func(string) error) (*failover.Solo, *eventlog.Log, func() error) {
 	t.Helper()
-	return recorderWith(t, dir, store.EventLogConfig{Fault: fault}, store.Retention{})
+	return recorderWith(t, dir, eventlog.Config{Fault: fault}, eventlog.Retention{})
 }
 
-func recorderWith(t *testing.T, dir string, cfg store.EventLogConfig, keep store.Retention) (*failover.Solo, *store.EventLog, func() error) {
+func recorderWith(t *testing.T, dir string, cfg eventlog.Config, keep eventlog.Retention) (*failover.Solo, *eventlog.Log, func() error) {
 	t.Helper()
 	s, err := store.Open(t.Context(), store.Config{Dir: dir, Node: nodeID})
 	if err != nil {
 		t.Fatal(err)
 	}
-	events, err := s.OpenEvents(t.Context(), cfg)
+	events, err := eventlog.Open(t.Context(), s, cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
 	solo, err := failover.NewSolo(failover.Config{
-		Store: s, Logs: [model.Logs]*store.EventLog{events}, Numbers: tree.New(tree.Config{FirstChange: s.FirstChange()}),
-		Retention: func(model.Log) store.Retention { return keep },
+		Store: s, Logs: [model.Logs]*eventlog.Log{events}, Numbers: tree.New(tree.Config{FirstChange: s.FirstChange()}),
+		Retention: func(model.Log) eventlog.Retention { return keep },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -53,8 +54,8 @@ func recorderWith(t *testing.T, dir string, cfg store.EventLogConfig, keep store
 	return solo, events, stop
 }
 
-func happened(messages ...string) store.Recording {
-	r := store.Recording{Arrived: 1_760_000_000_000_000_000}
+func happened(messages ...string) eventlog.Recording {
+	r := eventlog.Recording{Arrived: 1_760_000_000_000_000_000}
 	for _, m := range messages {
 		r.Events = append(r.Events, model.Event{Name: "message", Severity: model.SeverityInfo, Message: m})
 	}
@@ -62,11 +63,11 @@ func happened(messages ...string) store.Recording {
 }
 
 // messages are all that the log has, with their numbers.
-func messages(t *testing.T, l *store.EventLog) map[string]uint64 {
+func messages(t *testing.T, l *eventlog.Log) map[string]uint64 {
 	t.Helper()
 	found := map[string]uint64{}
 	for after := model.EventKey(0); ; {
-		page, err := l.Read(context.Background(), store.EventQuery{After: after})
+		page, err := l.Read(context.Background(), eventlog.Query{After: after})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -213,10 +214,10 @@ func TestAlertsWaitForNoEvents(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var logs [model.Logs]*store.EventLog
+	var logs [model.Logs]*eventlog.Log
 	entered, release := make(chan struct{}), make(chan struct{})
 	for of := range logs {
-		cfg := store.EventLogConfig{Log: model.Log(of)}
+		cfg := eventlog.Config{Log: model.Log(of)}
 		if cfg.Log == model.LogEvent {
 			cfg.Fault = func(step string) error {
 				if step == "events commit" {
@@ -226,7 +227,7 @@ func TestAlertsWaitForNoEvents(t *testing.T) {
 				return nil
 			}
 		}
-		if logs[of], err = s.OpenEvents(t.Context(), cfg); err != nil {
+		if logs[of], err = eventlog.Open(t.Context(), s, cfg); err != nil {
 			t.Fatal(err)
 		}
 	}

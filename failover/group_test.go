@@ -21,6 +21,7 @@ import (
 	"banyan/model"
 	"banyan/pki"
 	"banyan/store"
+	"banyan/store/eventlog"
 	"banyan/tree"
 
 	"github.com/hashicorp/go-hclog"
@@ -200,7 +201,7 @@ func (g *group) write(from, until int) {
 				return err
 			}
 			event := model.Event{Name: "message", Severity: model.SeverityInfo, Message: fmt.Sprint(i)}
-			_, err := l.Committer.Record(g.Context(), store.Recording{Events: []model.Event{event}, Mark: []byte(event.Message)})
+			_, err := l.Committer.Record(g.Context(), eventlog.Recording{Events: []model.Event{event}, Mark: []byte(event.Message)})
 			return err
 		})
 	}

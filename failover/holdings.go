@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"banyan/model"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // A member that has lost event files still has the Raft log, so it votes and may win an election.
@@ -14,7 +14,7 @@ import (
 
 // noteEventFiles checks the event files and caches the result, so that reports need no disk access.
 func (g *Group) noteEventFiles() {
-	var all []store.Holding
+	var all []eventlog.Holding
 	for _, log := range g.logs {
 		all = append(all, log.Holding())
 	}
@@ -23,8 +23,8 @@ func (g *Group) noteEventFiles() {
 	}
 }
 
-func hasLost(logs []store.Holding) bool {
-	return slices.ContainsFunc(logs, func(h store.Holding) bool { return len(h.Lost) > 0 })
+func hasLost(logs []eventlog.Holding) bool {
+	return slices.ContainsFunc(logs, func(h eventlog.Holding) bool { return len(h.Lost) > 0 })
 }
 
 // supplies reports whether a member has events that another has lost.

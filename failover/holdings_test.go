@@ -11,13 +11,13 @@ import (
 	"banyan/failover"
 	"banyan/internal/needs"
 	"banyan/model"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // withEventFiles returns a cluster whose members each have events 0 to 5 in three files. m0 leads.
 func withEventFiles(t *testing.T) *group {
 	g := newGroup(t, 3)
-	var logs []*store.EventLog
+	var logs []*eventlog.Log
 	for _, m := range slices.Backward(g.members) {
 		logs = append(logs, g.transferTo(m).term.Logs[model.LogEvent])
 	}
@@ -46,7 +46,7 @@ func (m *member) wasRebuilt() error {
 
 func (g *group) findsEvents(m *member, want int) {
 	g.Helper()
-	page, err := g.transferTo(m).term.Logs[model.LogEvent].Read(g.Context(), store.EventQuery{})
+	page, err := g.transferTo(m).term.Logs[model.LogEvent].Read(g.Context(), eventlog.Query{})
 	check(g.T, err)
 	found := map[string]bool{} // a write may have been repeated
 	for i := range page.Events {

@@ -10,6 +10,7 @@ import (
 	"banyan/fault"
 	"banyan/model"
 	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // quorumEventBytes is the size at which a group of events becomes an entry. Each log has one entry
@@ -81,7 +82,7 @@ func (q *Quorum) Submit(ctx context.Context, commit store.Commit) (store.Result,
 }
 
 // Record implements Committer.
-func (q *Quorum) Record(ctx context.Context, events store.Recording) (model.Position, error) {
+func (q *Quorum) Record(ctx context.Context, events eventlog.Recording) (model.Position, error) {
 	if events.Log >= model.Logs {
 		return model.Position{}, model.Errorf(model.KindUnsupported, "this node has no %s log", events.Log)
 	}
@@ -90,7 +91,7 @@ func (q *Quorum) Record(ctx context.Context, events store.Recording) (model.Posi
 		return model.Position{}, err
 	}
 	if r.raw, err = r.Marshal(); err == nil {
-		_, err = store.UnmarshalRecording(r.raw)
+		_, err = eventlog.UnmarshalRecording(r.raw)
 	}
 	if err != nil {
 		return model.Position{}, model.Errorf(model.KindInvalid, "the events cannot be replicated: %w", err)

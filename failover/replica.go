@@ -14,6 +14,7 @@ import (
 
 	"banyan/model"
 	"banyan/store"
+	"banyan/store/eventlog"
 
 	"github.com/hashicorp/raft"
 )
@@ -28,7 +29,7 @@ type replica struct {
 
 	raftLog *raftLog
 	store   *store.Store
-	logs    [model.Logs]*store.EventLog
+	logs    [model.Logs]*eventlog.Log
 
 	disk     *diskWatch
 	progress [files]atomic.Pointer[progress]
@@ -36,11 +37,11 @@ type replica struct {
 
 	proposedIn atomic.Uint64 // the last term that this member led; only its entries have a tree to update
 
-	diverged   atomic.Pointer[divergence]      // nil unless the member differs from the cluster
-	holdings   atomic.Pointer[[]store.Holding] // by model.Log; see noteEventFiles
-	rebuilding atomic.Bool                     // it has set its files aside, and not caught up since
+	diverged   atomic.Pointer[divergence]         // nil unless the member differs from the cluster
+	holdings   atomic.Pointer[[]eventlog.Holding] // by model.Log; see noteEventFiles
+	rebuilding atomic.Bool                        // it has set its files aside, and not caught up since
 
-	retention [model.Logs]atomic.Pointer[store.Retention]
+	retention [model.Logs]atomic.Pointer[eventlog.Retention]
 	written   [model.Logs]chan struct{} // capacity 1: the log needs sealing and retention
 
 	adopting sync.Mutex // held while the roster is replaced
@@ -105,8 +106,8 @@ func (r *replica) openState(ctx context.Context, cfg store.Config) (err error) {
 	}
 	for kind := range r.logs {
 		r.written[kind] = make(chan struct{}, 1)
-		r.retention[kind].Store(&store.Retention{})
-		if r.logs[kind], err = r.store.OpenEvents(ctx, store.EventLogConfig{Log: model.Log(kind)}); err != nil {
+		r.retention[kind].Store(&eventlog.Retention{})
+		if r.logs[kind], err = eventlog.Open(ctx, r.store, eventlog.Config{Log: model.Log(kind)}); err != nil {
 			return err
 		}
 		r.noteEvents(model.Log(kind), r.logs[kind].Stamp())
@@ -270,9 +271,9 @@ func (r *replica) applyEvents(at store.Stamp, e *entry, out *outcome) (err error
 	if len(e.items) == 0 || at.Index <= r.applied(int(e.log)) {
 		return nil
 	}
-	group := make([]*store.Recording, len(e.items))
+	group := make([]*eventlog.Recording, len(e.items))
 	for i, raw := range e.items {
-		if group[i], err = store.UnmarshalRecording(raw); err != nil {
+		if group[i], err = eventlog.UnmarshalRecording(raw); err != nil {
 			return err
 		}
 	}

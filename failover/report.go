@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"banyan/internal/backoff"
-	"banyan/store"
+	"banyan/store/eventlog"
 
 	"github.com/hashicorp/raft"
 )
@@ -27,18 +27,18 @@ type report struct {
 	Ports []string `json:"ports,omitempty"`
 
 	// An older release sends none of the following.
-	Compares   bool            `json:"compares,omitempty"` // always true
-	Serving    bool            `json:"serving,omitempty"`  // it runs the node
-	Voters     []raft.ServerID `json:"voters,omitempty"`
-	Disk       time.Duration   `json:"disk,omitempty"` // how long its last write took, or has taken so far
-	Hung       bool            `json:"hung,omitempty"`
-	Resigned   int             `json:"resigned,omitempty"`  // how often it has resigned recently
-	Diverged   string          `json:"diverged,omitempty"`  // how it differs from the cluster
-	Unchecked  bool            `json:"unchecked,omitempty"` // see Group.checked
-	Rebuilding bool            `json:"rebuilding,omitempty"`
-	Damaged    bool            `json:"damaged,omitempty"` // it cannot read some of its events
-	Events     []store.Holding `json:"events,omitempty"`  // by model.Log
-	Digest     *digest         `json:"digest,omitempty"`
+	Compares   bool               `json:"compares,omitempty"` // always true
+	Serving    bool               `json:"serving,omitempty"`  // it runs the node
+	Voters     []raft.ServerID    `json:"voters,omitempty"`
+	Disk       time.Duration      `json:"disk,omitempty"` // how long its last write took, or has taken so far
+	Hung       bool               `json:"hung,omitempty"`
+	Resigned   int                `json:"resigned,omitempty"`  // how often it has resigned recently
+	Diverged   string             `json:"diverged,omitempty"`  // how it differs from the cluster
+	Unchecked  bool               `json:"unchecked,omitempty"` // see Group.checked
+	Rebuilding bool               `json:"rebuilding,omitempty"`
+	Damaged    bool               `json:"damaged,omitempty"` // it cannot read some of its events
+	Events     []eventlog.Holding `json:"events,omitempty"`  // by model.Log
+	Digest     *digest            `json:"digest,omitempty"`
 
 	// Paths is nil from older releases, and soon after a start.
 	Paths *pathReport `json:"paths,omitempty"`

@@ -10,6 +10,7 @@ import (
 	"banyan/fault"
 	"banyan/model"
 	"banyan/store"
+	"banyan/store/eventlog"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -18,10 +19,10 @@ import (
 type Config struct {
 	Store *store.Store
 	// Logs are the event logs; nil for one that the node does not have.
-	Logs [model.Logs]*store.EventLog
+	Logs [model.Logs]*eventlog.Log
 	// Retention returns how long a log's events are kept. It is called often, and its result may
 	// change. If it is nil, events are kept forever.
-	Retention func(model.Log) store.Retention
+	Retention func(model.Log) eventlog.Retention
 	Numbers   Numbers // the live tree
 	Logger    hclog.Logger
 	// Now is the node's clock, for housekeeping; time.Now when nil.
@@ -49,7 +50,7 @@ func (c *Config) validate() error {
 		c.Full = func() {}
 	}
 	if c.Retention == nil {
-		c.Retention = func(model.Log) store.Retention { return store.Retention{} }
+		c.Retention = func(model.Log) eventlog.Retention { return eventlog.Retention{} }
 	}
 	if c.Tidy == 0 {
 		c.Tidy = time.Minute

@@ -10,6 +10,7 @@ import (
 	"banyan/aside"
 	"banyan/model"
 	"banyan/store"
+	"banyan/store/eventlog"
 
 	"golang.org/x/sync/semaphore"
 )
@@ -27,7 +28,7 @@ const (
 
 // recording is a batch of events that has not been answered yet.
 type recording struct {
-	store.Recording
+	eventlog.Recording
 	raw    []byte // the encoded recording, in a cluster
 	size   int
 	state  atomic.Int32 // waiting, taken or withdrawn
@@ -43,7 +44,7 @@ type recorded struct {
 type eventWriter struct {
 	solo *Solo
 	kind model.Log
-	log  *store.EventLog
+	log  *eventlog.Log
 	eventQueue
 }
 
@@ -58,7 +59,7 @@ type eventQueue struct {
 	closed  error
 }
 
-func newEventWriter(s *Solo, kind model.Log, log *store.EventLog) *eventWriter {
+func newEventWriter(s *Solo, kind model.Log, log *eventlog.Log) *eventWriter {
 	return &eventWriter{solo: s, kind: kind, log: log, eventQueue: newEventQueue(maxEventGroupBytes)}
 }
 
@@ -131,7 +132,7 @@ func (q *eventQueue) close(reason error) {
 }
 
 // Record implements Committer.
-func (s *Solo) Record(ctx context.Context, events store.Recording) (model.Position, error) {
+func (s *Solo) Record(ctx context.Context, events eventlog.Recording) (model.Position, error) {
 	if events.Log >= model.Logs || s.writers[events.Log] == nil {
 		return model.Position{}, model.Errorf(model.KindUnsupported, "this node has no %s log", events.Log)
 	}
@@ -143,7 +144,7 @@ func (s *Solo) Record(ctx context.Context, events store.Recording) (model.Positi
 }
 
 // newRecording validates events.
-func newRecording(events store.Recording) (*recording, error) {
+func newRecording(events eventlog.Recording) (*recording, error) {
 	size, err := events.Validate()
 	if err == nil && size > maxRecordingBytes {
 		err = model.Errorf(model.KindInvalid, "%d events have %d bytes, at most %d can be stored at once", len(events.Events), size, maxRecordingBytes)
@@ -208,7 +209,7 @@ func (l *eventWriter) record(ctx context.Context, group []*recording) error {
 	var err error
 	if len(group) > 0 {
 		defer l.solo.disk.write()()
-		recordings := make([]*store.Recording, len(group))
+		recordings := make([]*eventlog.Recording, len(group))
 		for i, r := range group {
 			recordings[i] = &r.Recording
 		}

@@ -9,13 +9,14 @@ import (
 
 	"banyan/model"
 	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // Term is one leadership of this member. Once it is over, nothing can be committed through it.
 type Term struct {
 	// Store and Logs are the member's, and stay open after the term.
 	Store *store.Store
-	Logs  [model.Logs]*store.EventLog
+	Logs  [model.Logs]*eventlog.Log
 
 	group  *Group
 	number uint64

@@ -13,7 +13,7 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/events/search"
 )
 
@@ -40,7 +40,7 @@ func TestLongEventsAreRead(t *testing.T) {
 	}
 	filter := &apiv1.EventFilter{Name: "long"}
 	for _, newest := range []bool{false, true} {
-		if read := n.readEvents(n.token, &apiv1.ReadRequest{Filter: filter, Limit: eventlog.MostRead, Newest: newest}); len(read) != all {
+		if read := n.readEvents(n.token, &apiv1.ReadRequest{Filter: filter, Limit: eventrecorder.MostRead, Newest: newest}); len(read) != all {
 			t.Errorf("newest first %v: %d of %d are read", newest, len(read), all)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/federation/backups"
 	"banyan/server/internal/federation/links"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // Scheduled backups start as soon as a directory is set. The configured number is retained, other
@@ -268,7 +268,7 @@ func TestBackupWithEvents(t *testing.T) {
 	}
 	has := func(n *linkedNode, of model.Log, words, want string) {
 		t.Helper()
-		search, err := store.ParseWords(words)
+		search, err := eventlog.ParseWords(words)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,7 +14,7 @@ import (
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/events/search"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // countWays lists the ways to group a count, each with a reference implementation of an event's
@@ -122,7 +122,7 @@ func TestCountIsWholeOrNothing(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	looked := 0
-	p := (&search.Census{Query: s, By: "source"}).Here(ctx, store.EventScan{Numbers: func(model.EventSource) uint64 { return store.AllNumbers }, EventSearch: store.EventSearch{Wanted: func(*model.KeptEvent) bool {
+	p := (&search.Census{Query: s, By: "source"}).Here(ctx, eventlog.Scan{Numbers: func(model.EventSource) uint64 { return eventlog.AllNumbers }, Search: eventlog.Search{Wanted: func(*model.KeptEvent) bool {
 		looked++
 		cancel()
 		return true

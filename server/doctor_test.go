@@ -15,7 +15,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/federation/links"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // checkOf returns the findings of one check.
@@ -147,7 +147,7 @@ func TestDoctorNamesDamagedEvents(t *testing.T) {
 	n := startNode(t)
 	kept := n.logs.All[model.LogEvent].Kept
 	happened := model.Event{Context: n.store.NewID(), Name: "message", Severity: model.SeverityInfo, Message: "x"}
-	if _, err := kept.Write([]*store.Recording{{Arrived: model.TimeOf(n.cfg.Now()), Events: []model.Event{happened}}}); err != nil {
+	if _, err := kept.Write([]*eventlog.Recording{{Arrived: model.TimeOf(n.cfg.Now()), Events: []model.Event{happened}}}); err != nil {
 		t.Fatal(err)
 	}
 	if err := kept.LinkTo(t.Context(), filepath.Join(t.TempDir(), "copy")); err != nil { // which ends the segment

@@ -11,8 +11,8 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/events/eventlog"
-	"banyan/store"
+	"banyan/server/internal/events/eventrecorder"
+	"banyan/store/eventlog"
 )
 
 // TestReadersWaitForContexts checks that an event that arrives before its context is delivered, and
@@ -38,9 +38,9 @@ func TestReadersWaitForContexts(t *testing.T) {
 	<-told // it has begun
 	e := model.KeptEvent{Event: model.Event{Name: "fail", Source: "pump", Severity: model.SeverityInfo, Context: pump.ID}, Origin: berlin.ID(), Committed: 5}
 	e.Position = model.Position{Epoch: model.Epoch{Ordinal: 1, Random: 1}, Number: 1}
-	piece := store.Piece{Events: []model.KeptEvent{e}}
+	piece := eventlog.Piece{Events: []model.KeptEvent{e}}
 	piece.EventSource, piece.First, piece.Last = e.Place().EventSource, 1, 1
-	if err := hq.logs.All[model.LogEvent].Copy(t.Context(), []store.Piece{piece}); err != nil {
+	if err := hq.logs.All[model.LogEvent].Copy(t.Context(), []eventlog.Piece{piece}); err != nil {
 		t.Fatal(err)
 	}
 	system, _ := hq.tree.Lookup(controller.SystemPath)
@@ -68,7 +68,7 @@ func TestContextsAreAwaitedOnce(t *testing.T) {
 	t.Parallel()
 	n := makeNode(t, "hq")
 	now := time.Now()
-	a := eventlog.NewAwaited(n.env())
+	a := eventrecorder.NewAwaited(n.env())
 	a.Now = func() time.Time { return now }
 	probe := model.NodeID{7}
 	system, _ := n.tree.Lookup(controller.SystemPath)
@@ -83,7 +83,7 @@ func TestContextsAreAwaitedOnce(t *testing.T) {
 		{"of none", model.Event{}, probe, 0, false},
 		{"of a context of this node that is gone", model.Event{Context: model.ContextID{Node: n.ID(), Number: 999}}, n.ID(), 0, false},
 		{"just now", model.Event{Context: model.ContextID{Node: probe, Number: 1}}, probe, -time.Second, true},
-		{"long ago", model.Event{Context: model.ContextID{Node: probe, Number: 1}}, probe, -2 * eventlog.ContextWithin, false},
+		{"long ago", model.Event{Context: model.ContextID{Node: probe, Number: 1}}, probe, -2 * eventrecorder.ContextWithin, false},
 		{"again", model.Event{Context: model.ContextID{Node: probe, Number: 1}}, probe, -time.Second, false},
 		{"before the clock went back", model.Event{Context: model.ContextID{Node: probe, Number: 2}}, probe, time.Hour, false},
 	} {

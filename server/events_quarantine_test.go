@@ -10,8 +10,8 @@ import (
 	"banyan/proto/modelv1"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
-	"banyan/server/internal/events/eventlog"
-	"banyan/store"
+	"banyan/server/internal/events/eventrecorder"
+	"banyan/store/eventlog"
 
 	pb "google.golang.org/protobuf/proto"
 )
@@ -47,25 +47,25 @@ func TestQuarantine(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
 	events, of := poisoned(t)
-	if err := n.logs.All[model.LogEvent].Copy(t.Context(), []store.Piece{{CountedRange: of, Events: events}}); err != nil {
+	if err := n.logs.All[model.LogEvent].Copy(t.Context(), []eventlog.Piece{{CountedRange: of, Events: events}}); err != nil {
 		t.Fatal(err)
 	}
 	list := func() *model.Table {
-		return n.must(router.Request{Op: controller.OpCall, Path: controller.EventsPath, Name: eventlog.FunctionQuarantine}).Results[0].Value.Table()
+		return n.must(router.Request{Op: controller.OpCall, Path: controller.EventsPath, Name: eventrecorder.FunctionQuarantine}).Results[0].Value.Table()
 	}
 	rows := list().Rows
 	if len(rows) != 1 || rows[0][4].Int64() == 0 {
 		t.Fatalf("%v", rows)
 	}
 	key := []model.Argument{{Name: "key", Value: rows[0][0]}}
-	if _, err := n.execute(n.admin(), router.Request{Op: controller.OpCall, Path: controller.EventsPath, Name: eventlog.FunctionRetry, Arguments: key, ID: [16]byte{1}}); model.KindOf(err) != model.KindInvalid {
+	if _, err := n.execute(n.admin(), router.Request{Op: controller.OpCall, Path: controller.EventsPath, Name: eventrecorder.FunctionRetry, Arguments: key, ID: [16]byte{1}}); model.KindOf(err) != model.KindInvalid {
 		t.Errorf("it was read: %v", err)
 	}
-	n.must(router.Request{Op: controller.OpCall, Path: controller.EventsPath, Name: eventlog.FunctionDrop, Arguments: key, ID: [16]byte{2}})
+	n.must(router.Request{Op: controller.OpCall, Path: controller.EventsPath, Name: eventrecorder.FunctionDrop, Arguments: key, ID: [16]byte{2}})
 	if rows := list().Rows; len(rows) != 0 {
 		t.Errorf("it is still there: %v", rows)
 	}
-	if _, err := n.execute(n.admin(), router.Request{Op: controller.OpCall, Path: controller.EventsPath, Name: eventlog.FunctionDrop, Arguments: key, ID: [16]byte{3}}); model.KindOf(err) != model.KindNotFound {
+	if _, err := n.execute(n.admin(), router.Request{Op: controller.OpCall, Path: controller.EventsPath, Name: eventrecorder.FunctionDrop, Arguments: key, ID: [16]byte{3}}); model.KindOf(err) != model.KindNotFound {
 		t.Errorf("it was dropped twice: %v", err)
 	}
 }
@@ -114,7 +114,7 @@ func (n *linkedNode) readLater(number int, from model.NodeID, of model.ContextID
 	events[1].Raw, _ = pb.Marshal(message)
 	events[1].Fields[0].Value = model.Int64(int64(len(events[1].Raw)))
 	r.Origin, r.Epoch.Ordinal = from, uint64(number+1)
-	if err := n.logs.All[model.LogEvent].Copy(n.t.Context(), []store.Piece{{CountedRange: r, Events: events}}); err != nil {
+	if err := n.logs.All[model.LogEvent].Copy(n.t.Context(), []eventlog.Piece{{CountedRange: r, Events: events}}); err != nil {
 		n.t.Fatal(err)
 	}
 	log := n.logs.All[model.LogEvent]
@@ -126,7 +126,7 @@ func (n *linkedNode) readLater(number int, from model.NodeID, of model.ContextID
 	if _, err := log.Retry(n.t.Context(), c.ID, waits[0].Key, administrator); err != nil {
 		n.t.Fatal(err)
 	}
-	page, err := log.Kept.Read(n.t.Context(), store.EventQuery{Newest: true, Limit: 1, Wanted: func(k *model.KeptEvent) bool { return k.Message == "the one" }})
+	page, err := log.Kept.Read(n.t.Context(), eventlog.Query{Newest: true, Limit: 1, Wanted: func(k *model.KeptEvent) bool { return k.Message == "the one" }})
 	if err != nil || len(page.Events) != 1 {
 		n.t.Fatal(page, err)
 	}

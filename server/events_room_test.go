@@ -13,7 +13,7 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 
 	"connectrpc.com/connect"
 )
@@ -55,7 +55,7 @@ func TestEventsLeaveRoomForAlerts(t *testing.T) {
 	}
 
 	filler := filepath.Join(disk, "filler")
-	free, _, reserve := eventlog.DiskRoom(disk)
+	free, _, reserve := eventrecorder.DiskRoom(disk)
 	if err := os.WriteFile(filler, make([]byte, free-reserve*3/4), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +68,7 @@ func TestEventsLeaveRoomForAlerts(t *testing.T) {
 		if err := add("alert", "it burns"); err != nil {
 			t.Fatalf("an alert: %v", err)
 		}
-		n.must(router.Request{Op: controller.OpSet, Path: controller.EventsPath, Name: eventlog.SettingKeepFor, Value: model.Duration(time.Duration(i+1) * time.Hour)})
+		n.must(router.Request{Op: controller.OpSet, Path: controller.EventsPath, Name: eventrecorder.SettingKeepFor, Value: model.Duration(time.Duration(i+1) * time.Hour)})
 	}
 
 	if gaps := n.changesAt(n.token, "path=/events").Gaps; len(gaps) != 1 || gaps[0].Cause != "disk-full" {

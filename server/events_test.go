@@ -19,7 +19,7 @@ import (
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/structpb"
@@ -41,7 +41,7 @@ func (r *running) readEvents(token string, q *apiv1.ReadRequest) []*apiv1.Event 
 		all = append(all, page.GetEvents()...)
 		if q.After = page.GetCursor(); q.GetAfter() == "" {
 			return slices.DeleteFunc(all, func(e *apiv1.Event) bool {
-				return e.GetName() == eventlog.EventState || e.GetName() == eventlog.EventAct || strings.HasPrefix(e.GetName(), "alert_")
+				return e.GetName() == eventrecorder.EventState || e.GetName() == eventrecorder.EventAct || strings.HasPrefix(e.GetName(), "alert_")
 			})
 		}
 	}
@@ -271,7 +271,7 @@ func TestTheNodeTellsWhatItSees(t *testing.T) {
 		t.Errorf("who may see the node does not hear that it started: %v, %v", page, err)
 	}
 	for _, e := range page.GetEvents() {
-		if e.GetName() == eventlog.EventAct {
+		if e.GetName() == eventrecorder.EventAct {
 			t.Errorf("who may only see the node hears %q", e.GetMessage())
 		}
 	}

@@ -25,7 +25,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/releases"
 	"banyan/server/internal/events/correlation"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/federation/linkadmin"
 	"banyan/store"
 )
@@ -196,7 +196,7 @@ func populate(ctx context.Context, s *store.Store, cfg *InitConfig, password str
 	created := releases.History{{Release: releases.Current, Program: cfg.Version, Since: now.UTC()}}
 	first := store.Commit{Class: store.ClassPeople, Time: model.TimeOf(now), Changes: created.Records()}
 	schemas := map[string]model.SchemaHash{}
-	for _, schema := range []model.Schema{system.NodeSchema, controller.FolderSchema, devicehub.DevicesSchema, eventlog.EventsSchema, correlation.RulesSchema, linkadmin.LinksSchema, auth.UserSchema, checks.Schema} {
+	for _, schema := range []model.Schema{system.NodeSchema, controller.FolderSchema, devicehub.DevicesSchema, eventrecorder.EventsSchema, correlation.RulesSchema, linkadmin.LinksSchema, auth.UserSchema, checks.Schema} {
 		encoded, err := proto.NewSchema(schema)
 		if err != nil {
 			return err

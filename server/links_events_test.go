@@ -13,10 +13,10 @@ import (
 	"banyan/proto/linkv1"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/federation/links"
 	"banyan/server/internal/federation/replication"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // TestEventWaitsForItsContext checks that a remote event whose context has not arrived keeps its
@@ -26,7 +26,7 @@ func TestEventWaitsForItsContext(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
 	probe := model.NodeID{7}
-	piece := &store.Piece{}
+	piece := &eventlog.Piece{}
 	piece.EventRange = model.EventRange{EventSource: model.EventSource{Origin: probe, Epoch: model.Epoch{Ordinal: 1, Random: 1}}, First: 1, Last: 9}
 	add := func(number uint64, arrived time.Time, of model.ContextID) {
 		e := model.KeptEvent{Key: model.EventKeyAt(model.TimeOf(arrived)), Origin: probe}
@@ -36,7 +36,7 @@ func TestEventWaitsForItsContext(t *testing.T) {
 	unknown := model.ContextID{Node: probe, Number: 3}
 	add(2, time.Now(), model.ContextID{})
 	add(5, time.Now(), unknown)
-	add(7, time.Now().Add(-2*eventlog.ContextWithin), unknown)
+	add(7, time.Now().Add(-2*eventrecorder.ContextWithin), unknown)
 	add(9, time.Now(), unknown)
 	x := n.peers.ExportsOfEvents
 	var settled []uint64
@@ -104,7 +104,7 @@ func TestProviderHearsWhatIsLost(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	page, err := log.Read(t.Context(), store.EventQuery{After: from, Wanted: func(e *model.KeptEvent) bool { return e.Name == replication.EventGap }})
+	page, err := log.Read(t.Context(), eventlog.Query{After: from, Wanted: func(e *model.KeptEvent) bool { return e.Name == replication.EventGap }})
 	if err != nil || len(page.Events) != 1 {
 		t.Fatalf("%v, %v", page.Events, err)
 	}
@@ -116,9 +116,9 @@ func TestProviderHearsWhatIsLost(t *testing.T) {
 
 // messagesNamed returns, in order, the messages of the events in a log that have the given name and
 // words.
-func (n *linkedNode) messagesNamed(name string, of model.Log, words store.Words) string {
+func (n *linkedNode) messagesNamed(name string, of model.Log, words eventlog.Words) string {
 	n.t.Helper()
-	page, err := n.logs.All[of].Kept.Read(context.Background(), store.EventQuery{Words: words, Wanted: func(e *model.KeptEvent) bool { return e.Name == name }})
+	page, err := n.logs.All[of].Kept.Read(context.Background(), eventlog.Query{Words: words, Wanted: func(e *model.KeptEvent) bool { return e.Name == name }})
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -250,7 +250,7 @@ func TestContextsMayComeAfterAnOutage(t *testing.T) {
 	for _, c := range []struct {
 		caught time.Duration // how long ago; 0 for not yet
 		want   bool
-	}{{0, true}, {time.Second, true}, {eventlog.ContextWithin + time.Second, false}} {
+	}{{0, true}, {time.Second, true}, {eventrecorder.ContextWithin + time.Second, false}} {
 		var since time.Time
 		if c.caught > 0 {
 			since = time.Now().Add(-c.caught)
@@ -328,7 +328,7 @@ func TestLostAtOneMountOnly(t *testing.T) {
 	offers := func(first, last uint64, lost bool) *replication.Copying {
 		r := &replication.Copying{Links: in.Replication}
 		for log, to := range n.logs.All {
-			r.Logs[log] = &replication.CopiedLog{Copying: r, To: to, Wish: store.Wish{Least: model.SeverityWarning}}
+			r.Logs[log] = &replication.CopiedLog{Copying: r, To: to, Wish: eventlog.Wish{Least: model.SeverityWarning}}
 		}
 		r.Logs[model.LogEvent].Offers = map[model.EventSource][]model.CountedRange{of: {{EventRange: model.EventRange{EventSource: of, First: first, Last: last, Lost: lost}}}}
 		return r

@@ -11,7 +11,7 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/proto/linkv1"
 	"banyan/server/internal/core/auth"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/events/search"
 )
 
@@ -67,7 +67,7 @@ func TestSearchedNodeTellsWhatItWasAsked(t *testing.T) {
 		}
 		mounts[0].Hub = &tellingHub{events: c.events, through: c.through}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		answer, again := mounts[0].Ask(ctx, place(10), eventlog.MostRead), mounts[0].Ask(ctx, place(10), eventlog.MostRead)
+		answer, again := mounts[0].Ask(ctx, place(10), eventrecorder.MostRead), mounts[0].Ask(ctx, place(10), eventrecorder.MostRead)
 		cancel()
 		if refused := model.KindOf(answer.Err) == model.KindInvalid; refused != (c.taken < 0) || len(answer.Events) != max(c.taken, 0) {
 			t.Errorf("%s: %d events are taken: %v", c.what, len(answer.Events), answer.Err)

@@ -35,7 +35,7 @@ import (
 	"banyan/server/internal/core/runas"
 	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/events/correlation"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/events/search"
 	"banyan/server/internal/federation/backups"
 	"banyan/server/internal/federation/fleet"
@@ -53,6 +53,7 @@ import (
 	"banyan/server/internal/workflows/models"
 	"banyan/server/internal/workflows/tasks"
 	"banyan/store"
+	"banyan/store/mirror"
 	"banyan/tree"
 
 	"github.com/hashicorp/go-hclog"
@@ -71,7 +72,7 @@ type Node struct {
 	authority  *pki.Authority
 	sealer     *pki.Sealer
 	committer  committer
-	checkpoint *store.Checkpoint
+	checkpoint *mirror.Checkpoint
 	profiles   *profiles.Registry
 	listeners  config.OpenDoors
 	frames     *doorstep.Frames // rate-limits HTTP/2 frames on all listeners
@@ -90,7 +91,7 @@ type Node struct {
 	brokers     *broker.Storage
 	acme        *acme.Manager
 	router      *router.Router
-	logs        *eventlog.Logs
+	logs        *eventrecorder.Logs
 	searcher    *search.Searcher
 	devices     *devicehub.Hub
 	withdrawal  *withdrawal.Service
@@ -176,7 +177,7 @@ func (n *Node) openStore(ctx context.Context) error {
 	n.subjects = subjects.New(n.kinds)
 	n.tree = tree.New(tree.Config{Now: n.cfg.Now, Observer: n.subjects, FirstChange: n.store.FirstChange(), RingSamples: ringSamples(memlimit.Size())})
 	n.subjects.Attach(n.tree)
-	n.checkpoint = store.NewCheckpoint(store.CheckpointConfig{Store: n.store, Tree: n.tree})
+	n.checkpoint = mirror.NewCheckpoint(mirror.CheckpointConfig{Mirrors: n.store.Mirrors(), Tree: n.tree})
 	n.checkpoint.CompressWhen(func() bool { return n.releases.AllRun(releases.Format6) })
 	return nil
 }
@@ -185,8 +186,8 @@ func (n *Node) openStore(ctx context.Context) error {
 func (n *Node) openCommits(ctx context.Context) error {
 	var err error
 	if n.term != nil {
-		n.logs = eventlog.New(n.env(), n.term.Logs)
-	} else if n.logs, err = eventlog.Open(ctx, n.env()); err != nil {
+		n.logs = eventrecorder.New(n.env(), n.term.Logs)
+	} else if n.logs, err = eventrecorder.Open(ctx, n.env()); err != nil {
 		return err
 	}
 	n.committer, err = n.newCommitter(failover.Config{

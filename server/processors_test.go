@@ -11,7 +11,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/events/correlation"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // TestProcessorsMakeMoreOfEvents checks that rules and readers see the fields that processors
@@ -38,7 +38,7 @@ func TestProcessorsMakeMoreOfEvents(t *testing.T) {
 	n.makeRule("fatal", map[string]any{"when": `severity == critical && fields.level == "fatal"`, "by": "host", "message": "{host} died"})
 	n.tells("/devices/hall", "level=trace x=1", "level=info x=2", "level=fatal x=3 host=db-1", "nothing")
 	n.until("the rule sees what was found", func() bool { return len(n.found(model.LogEvent)) == 1 })
-	page, err := n.logs.All[model.LogEvent].Kept.Read(t.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool { return e.Name == "message" }})
+	page, err := n.logs.All[model.LogEvent].Kept.Read(t.Context(), eventlog.Query{Wanted: func(e *model.KeptEvent) bool { return e.Name == "message" }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,7 +128,7 @@ func TestSlowProcessorIsStopped(t *testing.T) {
 		t.Errorf("it was applied to %s events", applied)
 	}
 	n.tells("/devices/hall", "now!")
-	page, err := n.logs.All[model.LogEvent].Kept.Read(t.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool { return e.Message == "now!" && len(e.Fields) == 1 }})
+	page, err := n.logs.All[model.LogEvent].Kept.Read(t.Context(), eventlog.Query{Wanted: func(e *model.KeptEvent) bool { return e.Message == "now!" && len(e.Fields) == 1 }})
 	if err != nil || len(page.Events) != 1 {
 		t.Errorf("the quick one alone does not go on: %v", err)
 	}

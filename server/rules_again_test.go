@@ -16,7 +16,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/events/correlation"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // idleRules drives the rules of a stopped node step by step, on the test's clock.
@@ -44,12 +44,12 @@ func (n *linkedNode) idle(name string) *idleRules {
 }
 
 // Record writes at once.
-func (r *idleRules) Record(_ context.Context, recording store.Recording) (model.Position, error) {
+func (r *idleRules) Record(_ context.Context, recording eventlog.Recording) (model.Position, error) {
 	if e := recording.Events; len(e) == 1 && strings.HasSuffix(e[0].Message, "closed") {
 		close(r.taken)
 		<-r.disk
 	}
-	first, err := r.node.logs.All[recording.Log].Kept.Write([]*store.Recording{&recording})
+	first, err := r.node.logs.All[recording.Log].Kept.Write([]*eventlog.Recording{&recording})
 	if err != nil {
 		return model.Position{}, err
 	}

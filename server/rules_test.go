@@ -24,7 +24,7 @@ import (
 	"banyan/server/internal/events/correlation"
 	"banyan/server/internal/federation/links"
 	"banyan/server/internal/federation/replication"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // makeRule creates a rule; settings are NAME=TEXT, numbers and durations as what they are.
@@ -66,7 +66,7 @@ func (n *linkedNode) tells(path string, messages ...string) {
 // found returns the findings of this node's rules.
 func (n *linkedNode) found(in model.Log) []model.KeptEvent {
 	n.t.Helper()
-	page, err := n.logs.All[in].Kept.Read(n.t.Context(), store.EventQuery{Limit: 100_000, Wanted: func(e *model.KeptEvent) bool { return e.Name == rules.EventIncident }})
+	page, err := n.logs.All[in].Kept.Read(n.t.Context(), eventlog.Query{Limit: 100_000, Wanted: func(e *model.KeptEvent) bool { return e.Name == rules.EventIncident }})
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -208,7 +208,7 @@ func TestRulesGoOnBehindDamage(t *testing.T) {
 	n.stop()
 	older := n.remembered()
 	n.start("berlin")
-	if err := n.logs.All[model.LogEvent].Kept.Tend(t.Context(), model.TimeOf(time.Now()), store.Retention{Bytes: 1}); err != nil {
+	if err := n.logs.All[model.LogEvent].Kept.Tend(t.Context(), model.TimeOf(time.Now()), eventlog.Retention{Bytes: 1}); err != nil {
 		t.Fatal(err)
 	}
 	n.tells("/devices/hall", "behind")
@@ -228,7 +228,7 @@ func TestRulesGoOnBehindDamage(t *testing.T) {
 	from := n.logs.All[model.LogEvent].Kept.Last()
 	n.until("they go on", func() bool {
 		n.tells("/devices/hall", "new") // the first ones may come before they begin
-		page, err := n.logs.All[model.LogEvent].Kept.Read(t.Context(), store.EventQuery{After: from, Wanted: func(e *model.KeptEvent) bool { return e.Name == rules.EventIncident && e.Message == "new" }})
+		page, err := n.logs.All[model.LogEvent].Kept.Read(t.Context(), eventlog.Query{After: from, Wanted: func(e *model.KeptEvent) bool { return e.Name == rules.EventIncident && e.Message == "new" }})
 		return err == nil && len(page.Events) > 0
 	})
 }
@@ -286,7 +286,7 @@ func TestLateEventsAreUnderstood(t *testing.T) {
 	before := model.TimeOf(time.Now().Add(-time.Hour))
 	number := uint64(0)
 	comes := func(seconds ...int) { // the newest piece first, as after an outage
-		piece := store.Piece{}
+		piece := eventlog.Piece{}
 		piece.EventSource, piece.First = probe, number+1
 		for _, second := range seconds {
 			number++
@@ -295,7 +295,7 @@ func TestLateEventsAreUnderstood(t *testing.T) {
 			piece.Events = append(piece.Events, e)
 		}
 		piece.Last = number
-		if err := n.logs.All[model.LogEvent].Copy(t.Context(), []store.Piece{piece}); err != nil {
+		if err := n.logs.All[model.LogEvent].Copy(t.Context(), []eventlog.Piece{piece}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -360,13 +360,13 @@ func TestAbsenceIsDoubted(t *testing.T) {
 	closed := hq.found(model.LogEvent)[1]
 	closed.Origin, closed.Position, closed.Committed = model.NodeID{7}, model.Position{Epoch: model.Epoch{Ordinal: 1, Random: 1}, Number: 1}, closed.First+1e6
 	closed.Event = model.Event{Name: "message", Severity: model.SeverityInfo, Source: "gate", Message: "gate closed"}
-	piece := store.Piece{Events: []model.KeptEvent{closed}}
+	piece := eventlog.Piece{Events: []model.KeptEvent{closed}}
 	piece.EventSource, piece.First, piece.Last = model.EventSource{Origin: closed.Origin, Epoch: closed.Position.Epoch}, 1, 1
-	if err := hq.logs.All[model.LogEvent].Copy(t.Context(), []store.Piece{piece}); err != nil {
+	if err := hq.logs.All[model.LogEvent].Copy(t.Context(), []eventlog.Piece{piece}); err != nil {
 		t.Fatal(err)
 	}
 	hq.until("it is revoked", func() bool {
-		page, err := hq.logs.All[model.LogEvent].Kept.Read(t.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool { return e.Name == rules.EventRevoked }})
+		page, err := hq.logs.All[model.LogEvent].Kept.Read(t.Context(), eventlog.Query{Wanted: func(e *model.KeptEvent) bool { return e.Name == rules.EventRevoked }})
 		return err == nil && len(page.Events) == 1 && rules.Corrects(&page.Events[0].Event, hq.found(model.LogEvent)[1].Position)
 	})
 }
@@ -408,7 +408,7 @@ func TestLagOfEvents(t *testing.T) {
 	linkUp(berlin, hq, "berlin", "/berlin", "view")
 	var log *replication.CopiedLog
 	for _, r := range hq.peers.Copies.Running {
-		log = &replication.CopiedLog{Copying: r, To: r.Logs[model.LogEvent].To, Wish: store.Wish{Least: model.SeverityDebug}}
+		log = &replication.CopiedLog{Copying: r, To: r.Logs[model.LogEvent].To, Wish: eventlog.Wish{Least: model.SeverityDebug}}
 	}
 	source := model.EventSource{Origin: berlin.ID(), Epoch: model.Epoch{Ordinal: 99, Random: 1}}
 	for _, c := range []struct {
@@ -493,7 +493,7 @@ func (n *linkedNode) oracle(name string) (messages []string) {
 	if err := engine.Set([]rules.Rule{rule}); err != nil {
 		n.t.Fatal(err)
 	}
-	page, err := n.logs.All[model.LogEvent].Kept.Read(n.t.Context(), store.EventQuery{Limit: 100_000})
+	page, err := n.logs.All[model.LogEvent].Kept.Read(n.t.Context(), eventlog.Query{Limit: 100_000})
 	if err != nil {
 		n.t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/events/correlation"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // TestTryingCountsAllFindings checks that a dry run also counts the findings that occur together when
@@ -26,7 +26,7 @@ func TestTryingCountsAllFindings(t *testing.T) {
 	}
 	// Time in a log never goes back, and the node's own start may be there already: so a minute passes by a later event, which is not looked at.
 	began := model.TimeOf(time.Now())
-	for _, r := range []store.Recording{
+	for _, r := range []eventlog.Recording{
 		{Log: model.LogEvent, Arrived: began, Events: happened},
 		{Log: model.LogEvent, Arrived: began + model.Time(time.Minute), Events: happened[:1]},
 	} {

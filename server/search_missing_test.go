@@ -16,7 +16,7 @@ import (
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/events/search"
 	"banyan/server/internal/federation/links"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // TestSearchEndsInTime checks that a search over a silent connection returns at its timeout with the
@@ -143,16 +143,16 @@ func TestSearchOutlivesRetention(t *testing.T) {
 	}
 	drip(model.SeverityError)
 	hq.until("all are copied", func() bool {
-		page, err := hq.logs.All[model.LogEvent].Kept.Read(t.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool { return e.Name == "drip" }})
+		page, err := hq.logs.All[model.LogEvent].Kept.Read(t.Context(), eventlog.Query{Wanted: func(e *model.KeptEvent) bool { return e.Name == "drip" }})
 		return err == nil && len(page.Events) == 12
 	})
 	for range 2 { // the first begins the next file, the second drops the one before
 		time.Sleep(10 * time.Millisecond) // age counts only time that has really passed
-		if err := log.Kept.Tend(t.Context(), model.TimeOf(time.Now()), store.Retention{Age: time.Millisecond, Bytes: 1}); err != nil {
+		if err := log.Kept.Tend(t.Context(), model.TimeOf(time.Now()), eventlog.Retention{Age: time.Millisecond, Bytes: 1}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if page, err := log.Kept.Read(t.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool { return e.Name == "drip" }}); err != nil || len(page.Events) != 0 {
+	if page, err := log.Kept.Read(t.Context(), eventlog.Query{Wanted: func(e *model.KeptEvent) bool { return e.Name == "drip" }}); err != nil || len(page.Events) != 0 {
 		t.Fatalf("berlin has %d events still, %v", len(page.Events), err)
 	}
 	if got := count(); got != 12 {

@@ -18,7 +18,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/federation/links"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // dripped is an appended event, with the test's own record of it.
@@ -86,7 +86,7 @@ func (p *plumbing) drip(at *linkedNode) {
 	if err != nil {
 		p.Fatal(err)
 	}
-	page, err := at.logs.All[model.LogEvent].Kept.Read(p.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool {
+	page, err := at.logs.All[model.LogEvent].Kept.Read(p.Context(), eventlog.Query{Wanted: func(e *model.KeptEvent) bool {
 		return e.Origin == at.ID() && e.Position.Number >= noted.First.Number
 	}})
 	if err != nil || len(page.Events) < len(events) {
@@ -255,7 +255,7 @@ func (p *plumbing) copied() {
 			}
 		}
 		n.until(n.cfg.Name+" has copies of all", func() bool {
-			page, err := n.logs.All[model.LogEvent].Kept.Read(p.Context(), store.EventQuery{Limit: want + 1, Wanted: func(e *model.KeptEvent) bool { return e.Name == "drip" || e.Name == "drop" }})
+			page, err := n.logs.All[model.LogEvent].Kept.Read(p.Context(), eventlog.Query{Limit: want + 1, Wanted: func(e *model.KeptEvent) bool { return e.Name == "drip" || e.Name == "drop" }})
 			return err == nil && len(page.Events) == want
 		})
 	}

@@ -10,7 +10,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/federation/replication"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 func TestHeavyAlertsSinkGetsEveryTransitionOfASite(t *testing.T) {
@@ -26,7 +26,7 @@ func TestHeavyAlertsSinkGetsEveryTransitionOfASite(t *testing.T) {
 		site.set("/devices/sim", "setpoint", model.Float64(v))
 		site.until("the alert follows", func() bool { return site.alertsOf("hot", "") == (v > 80) })
 	}
-	wishOf := func(n *linkedNode) (wish store.Wish) {
+	wishOf := func(n *linkedNode) (wish eventlog.Wish) {
 		n.peers.Links.Settle(t.Context())
 		for _, r := range *n.peers.Copies.Shown.Load() {
 			wish = r.Logs[model.LogEvent].Wish
@@ -59,7 +59,7 @@ func TestHeavyAlertsSinkGetsEveryTransitionOfASite(t *testing.T) {
 	heat(2)
 	waitForRows(t, dir, "alerts", columns, "site raised", "site cleared", "site closed", "site raised", "site cleared")
 
-	page, err := hq.logs.All[model.LogEvent].Kept.Read(t.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool {
+	page, err := hq.logs.All[model.LogEvent].Kept.Read(t.Context(), eventlog.Query{Wanted: func(e *model.KeptEvent) bool {
 		return e.Origin != hq.env().ID && e.Severity < model.SeverityWarning && !subjects.MayHaveSubject(e.Name)
 	}})
 	if err != nil || len(page.Events) > 0 {

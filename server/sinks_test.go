@@ -16,7 +16,7 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
-	"banyan/store"
+	"banyan/store/eventlog"
 
 	"github.com/parquet-go/parquet-go"
 )
@@ -192,7 +192,7 @@ func TestHeavySinkResumesAndReportsExpiredSamples(t *testing.T) {
 	note := func(message string) {
 		c, _ := site.Tree().Lookup(model.MustPath("/devices/sim"))
 		e := model.Event{Context: c.ID, Name: "note", Severity: model.SeverityError, Message: message}
-		if _, err := site.logs.All[model.LogEvent].Append(t.Context(), store.Recording{Events: []model.Event{e}}); err != nil {
+		if _, err := site.logs.All[model.LogEvent].Append(t.Context(), eventlog.Recording{Events: []model.Event{e}}); err != nil {
 			t.Fatal(err)
 		}
 	}

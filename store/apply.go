@@ -6,13 +6,14 @@ import (
 	"slices"
 
 	"banyan/model"
+	"banyan/store/internal/sqlite"
 )
 
 // maxBelow limits the descendants that one Move or Remove affects.
 const maxBelow = 1_000_000
 
 func (t *Transaction) putSchema(schema *model.Schema) error {
-	decoded, err := decodeSchema(schema.Hash[:], []byte(schema.Raw))
+	decoded, err := sqlite.DecodeSchema(schema.Hash[:], []byte(schema.Raw))
 	if err != nil {
 		return err
 	}
@@ -124,7 +125,7 @@ func (s *Setting) encode(definition *model.Setting) ([]byte, error) {
 	case s.Value.Type() != definition.Type:
 		return nil, model.Errorf(model.KindInvalid, "setting %s is of type %s, not %s", s.Name, definition.Type, s.Value.Type())
 	}
-	encoded, err := encodeValue(s.Value)
+	encoded, err := sqlite.EncodeValue(s.Value)
 	if err != nil {
 		return nil, model.Errorf(model.KindInvalid, "setting %s cannot be encoded: %w", s.Name, err)
 	}

@@ -221,7 +221,7 @@ func TestSecrets(t *testing.T) {
 	}
 	// An encrypted value that was moved elsewhere cannot be decrypted.
 	b := n.create("/b", deviceSchema(t))
-	if err := n.writer.exec("INSERT INTO settings SELECT c.key, s.name, s.sealed, s.value FROM settings s, contexts c WHERE s.sealed = 1 AND c.path = '/b'"); err != nil {
+	if err := n.writer.Exec("INSERT INTO settings SELECT c.key, s.name, s.sealed, s.value FROM settings s, contexts c WHERE s.sealed = 1 AND c.path = '/b'"); err != nil {
 		t.Fatal(err)
 	}
 	_, err := n.Secret(t.Context(), b, "password")

@@ -144,8 +144,8 @@ func (t *Transaction) writeAudit() error {
 	rows := t.auditRows[t.auditWritten:]
 	t.auditWritten = len(t.auditRows)
 
-	insert := t.store.writer.bulk("INSERT INTO audit (seq, time, epoch, revision, who, origin, operation, path, name, what, decision, outcome, request, hash)", 14, "")
-	return failure("writing", insert.write(len(rows), func(i int, to *sqlbatch.Values) error {
+	insert := t.store.writer.Bulk("INSERT INTO audit (seq, time, epoch, revision, who, origin, operation, path, name, what, decision, outcome, request, hash)", 14, "")
+	return failure("writing", insert.Write(len(rows), func(i int, to *sqlbatch.Values) error {
 		r := &rows[i]
 		to.AddInts(int64(r.Seq), int64(r.Time), int64(r.Revision.Epoch.Ordinal), int64(r.Revision.Number))
 		for _, text := range r.texts() {

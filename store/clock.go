@@ -23,8 +23,8 @@ const (
 	// saveClockEvery is how much running time a crash can turn into skipped time.
 	saveClockEvery = time.Hour
 	maxSkips       = 64
-	// firstYear is when the first release was made. An earlier clock is certainly wrong.
-	firstYear = 2026
+	// FirstYear is when the first release was made. An earlier clock is certainly wrong.
+	FirstYear = 2026
 )
 
 // ClockJump is a jump of the clock from one time to another.
@@ -91,7 +91,7 @@ func (c *clockWatch) observe() {
 	starting := !c.observed
 	jumped := !c.Seen.IsZero() && now.Sub(expected).Abs() > ClockStep
 	// The newest event may be from a clock that was ahead, so it does not prove that this one is behind.
-	unproven := c.assumed && now.Before(expected) && now.Year() >= firstYear
+	unproven := c.assumed && now.Before(expected) && now.Year() >= FirstYear
 	c.shrinkLead(uptime - c.seenAt)
 	c.Seen = now
 	c.seenAt = uptime
@@ -129,7 +129,7 @@ func (c *clockWatch) recordJump(from, to time.Time) {
 		last := &c.Skips[n-1]
 		last.Length -= last.Until.Sub(to)
 		last.Until = to
-		if last.Length > -ClockStep && to.Year() >= firstYear {
+		if last.Length > -ClockStep && to.Year() >= FirstYear {
 			c.Corrected = to
 		}
 		if last.Length <= 0 {
@@ -224,3 +224,14 @@ func (s *Store) ClockCorrected() time.Time {
 	s.clock.observe()
 	return s.clock.Corrected
 }
+
+// AssumeRanAt supplies a time at which the node is known to have run, such as that of its newest
+// event. It counts only if the clock's file is missing.
+func (s *Store) AssumeRanAt(ran time.Time) {
+	if s.clock != nil {
+		s.clock.assume(ran)
+	}
+}
+
+// SaveClock writes the clock's file if that is due.
+func (s *Store) SaveClock() { s.clock.save(false) }

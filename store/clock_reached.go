@@ -41,10 +41,10 @@ func (r *reachedState) applyJump(from, to time.Time) {
 	switch {
 	case back <= 0: // the clock is now ahead of the reached time
 		r.Lead = 0
-		if reached.Year() >= firstYear {
+		if reached.Year() >= FirstYear {
 			r.addLeap(skip{Until: to, Length: -back})
 		}
-	case undone >= 0 && to.Year() >= firstYear: // an earlier leap was an error
+	case undone >= 0 && to.Year() >= FirstYear: // an earlier leap was an error
 		r.Lead = max(back-r.Leaps[undone].Length, 0)
 		r.Leaps = slices.Delete(r.Leaps, undone, undone+1)
 		if r.SetBack.After(to) {

@@ -1,8 +1,6 @@
 package store
 
 import (
-	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -102,75 +100,6 @@ func TestNodeThatIsOffEachNightStillExpiresData(t *testing.T) {
 	if m.hasExpired(today, ran) || !m.hasExpired(today, ran-time.Hour) || len(m.Skips) > maxSkips {
 		t.Errorf("after %s, with %d skips, the cutoff is %s", ran, len(m.Skips), m.cutoff(m.says, ran))
 	}
-}
-
-// Without the file, as after an upgrade, the newest event says when the node ran last.
-func TestClockAheadDropsNoEvents(t *testing.T) {
-	now, dir := today, t.TempDir()
-	var l *eventLog
-	start := func() {
-		cfg := Config{Dir: dir, WatchClock: true, Now: func() model.Time { return model.TimeOf(now) }}
-		l = openEventsOf(t, openNode(t, cfg), EventLogConfig{SegmentBytes: 64 << 10})
-	}
-	tend := func(want int, when string) {
-		t.Helper()
-		if err := l.Tend(t.Context(), model.TimeOf(now), Retention{Age: 30 * oneDay}); err != nil || len(l.segments) != want {
-			t.Fatalf("%s: %d segments, not %d: %v", when, len(l.segments), want, err)
-		}
-	}
-	start()
-	for i := range 3 {
-		l.writeAt(now, sampleEvents(500, i*500, model.ContextID{})...)
-		tend(i+2, "as written")
-	}
-	now = today.Add(oneYear)
-	tend(4, "a year ahead")
-
-	for _, when := range []string{"ahead at the start", "without the file"} {
-		if l.Close() != nil || l.node.Close() != nil || when == "without the file" && os.Remove(filepath.Join(dir, clockFile)) != nil {
-			t.Fatal("cannot stop")
-		}
-		start()
-		tend(4, when)
-	}
-	now = now.Add(31 * oneDay)
-	l.clock.uptime = func() time.Duration { return 31 * oneDay }
-	tend(1, "after it has run for the retention")
-}
-
-func (l *eventLog) writeAt(at time.Time, events ...model.Event) {
-	l.node.t.Helper()
-	if _, err := l.Write([]*Recording{{Arrived: model.TimeOf(at), Events: events}}); err != nil {
-		l.node.t.Fatal(err)
-	}
-}
-
-func TestEventsAfterACorrectionAreFoundAtTheirTime(t *testing.T) {
-	l := openEvents(t, EventLogConfig{SegmentBytes: 64 << 10})
-	hours := func(n int) model.Time { return model.TimeOf(today.Add(time.Duration(n) * time.Hour)) }
-	counts := map[int]int{0: 1, 24: 2, 1: 300, 2: 400, 30: 5}
-	for _, hour := range []int{0, 24, 1, 2, 30} {
-		l.writeAt(hours(hour).Std(), sampleEvents(counts[hour], 0, model.ContextID{})...)
-	}
-	check := func(when string) {
-		t.Helper()
-		for hour, want := range counts {
-			var q EventQuery
-			l.Arrived(&q, hours(hour), hours(hour+1))
-			found, err := l.Search(t.Context(), EventSearch{From: hours(hour), Until: hours(hour + 1)})
-			if read := len(l.all(q)); err != nil || read != want || len(found.Events) != want {
-				t.Errorf("%s, hour %d: %d read and %d found of %d: %v", when, hour, read, len(found.Events), want, err)
-			}
-		}
-	}
-	check("as written")
-
-	if err := l.Tend(t.Context(), hours(30), Retention{}); err != nil {
-		t.Fatal(err)
-	}
-	l.mustCompact()
-	l = l.reopen()
-	check("compacted and reopened")
 }
 
 func TestReachedTime(t *testing.T) {

@@ -143,7 +143,7 @@ func TestFailedStep(t *testing.T) {
 func TestFullDisk(t *testing.T) {
 	n := openNode(t, Config{Dir: t.TempDir()})
 	id := n.create("/a", deviceSchema(t))
-	if err := n.writer.exec("PRAGMA max_page_count = 1"); err != nil {
+	if err := n.writer.Exec("PRAGMA max_page_count = 1"); err != nil {
 		t.Fatal(err)
 	}
 	tx, err := n.Begin()
@@ -158,7 +158,7 @@ func TestFullDisk(t *testing.T) {
 	if !errors.As(err, &failure) || !failure.Full || !errors.As(err, &cause) {
 		t.Fatalf("got %v, want a Failure that says full", err)
 	}
-	if err := n.writer.exec("PRAGMA max_page_count = 100000"); err != nil {
+	if err := n.writer.Exec("PRAGMA max_page_count = 100000"); err != nil {
 		t.Fatal(err)
 	}
 	n.do(Set{Target: ByID(id), Settings: []Setting{{Name: "note", Value: note}}})

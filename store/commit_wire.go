@@ -1,11 +1,8 @@
 package store
 
 import (
-	"crypto/sha256"
-
 	"banyan/model"
 	wire "banyan/proto"
-	"banyan/proto/modelv1"
 	"banyan/proto/storev1"
 
 	"google.golang.org/protobuf/proto"
@@ -288,25 +285,4 @@ func toAudit(m *storev1.Audit) (Change, error) {
 		a.Request, err = toRequestID(m.GetRequest())
 	}
 	return a, err
-}
-
-// encodeValue returns a value's stored form.
-func encodeValue(v model.Value) ([]byte, error) {
-	return proto.MarshalOptions{Deterministic: true}.Marshal(wire.FromValue(v))
-}
-
-func decodeValue(encoded []byte) (model.Value, error) {
-	var m modelv1.Value
-	if err := proto.Unmarshal(encoded, &m); err != nil {
-		return model.Value{}, model.Errorf(model.KindCorrupt, "a stored value that cannot be decoded: %w", err)
-	}
-	return wire.ToValue(&m)
-}
-
-// decodeSchema reads a stored schema and checks it against its hash.
-func decodeSchema(hash, body []byte) (*model.Schema, error) {
-	if sum := sha256.Sum256(body); string(sum[:]) != string(hash) {
-		return nil, model.Errorf(model.KindCorrupt, "a stored schema does not have the hash %x", hash)
-	}
-	return wire.ToSchema(body)
 }

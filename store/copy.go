@@ -12,8 +12,7 @@ import (
 	"banyan/fault"
 	"banyan/internal/diskspace"
 	"banyan/model"
-
-	"github.com/mattn/go-sqlite3"
+	"banyan/store/internal/sqlite"
 )
 
 // CopyTo writes a consistent copy of node.db to a new file. It contains every commit confirmed
@@ -34,17 +33,17 @@ func (s *Store) CopyTo(ctx context.Context, file string) error {
 
 	s.copying.Add(1)
 	defer s.copying.Add(-1)
-	db := authoritative.open(s.nodeFile(), 1, false) // a read-only connection refuses to write even to another file
+	db := sqlite.Authoritative.Open(s.nodeFile(), 1, false) // a read-only connection refuses to write even to another file
 	defer db.Close()
 	var used int64
-	if err := db.QueryRowContext(ctx, selectUsedBytes).Scan(&used); err != nil {
-		return copyFailed(err)
+	if err := db.QueryRowContext(ctx, sqlite.SelectUsedBytes).Scan(&used); err != nil {
+		return sqlite.CopyFailed(err)
 	}
 
 	// The copy is smaller, since its pages are full.
 	err := diskspace.Write(ctx, filepath.Dir(file), used/2, diskspace.ForEvents, func(ctx context.Context) error {
 		if _, err := db.ExecContext(ctx, "VACUUM INTO ?1", file); err != nil {
-			return copyFailed(err)
+			return sqlite.CopyFailed(err)
 		}
 		return nil
 	})
@@ -52,23 +51,6 @@ func (s *Store) CopyTo(ctx context.Context, file string) error {
 		return err
 	}
 	return os.Chmod(file, 0o600)
-}
-
-// selectUsedBytes returns the size of a database without its free pages.
-const selectUsedBytes = "SELECT (page_count - freelist_count) * page_size FROM pragma_page_count, pragma_freelist_count, pragma_page_size"
-
-// copyFailed classifies a copy's error. It is never a Failure, since node.db was not written.
-func copyFailed(err error) error {
-	var e sqlite3.Error
-	switch {
-	case errors.As(err, &e) && e.Code == sqlite3.ErrFull:
-		return &model.Error{Kind: model.KindExhausted, Op: "copy the database", Detail: "there is no room on the disk", Err: err, Remedy: "make room and try again"}
-	case errors.As(err, &e) && e.Code == sqlite3.ErrInterrupt:
-		return &model.Error{Kind: model.KindCanceled, Op: "copy the database", Err: err}
-	case isDamaged(err):
-		return &model.Error{Kind: model.KindCorrupt, Op: "copy the database", Err: err, Remedy: "restore the newest backup"}
-	}
-	return &model.Error{Kind: model.KindOf(err), Op: "copy the database", Err: err}
 }
 
 // Contents describes a copy of node.db.
@@ -91,7 +73,7 @@ type Contents struct {
 // cannot be loaded. It is of kind unsupported if the layout is not this version's; Upgrade updates
 // an older one.
 func Inspect(ctx context.Context, file string) (Contents, error) {
-	db := openCopy(file)
+	db := sqlite.OpenCopy(file)
 	defer db.Close()
 	c, err := inspect(ctx, db)
 	if err != nil && model.KindOf(err) == model.KindInternal {
@@ -107,7 +89,7 @@ func inspect(ctx context.Context, db *sql.DB) (Contents, error) {
 			return c, err
 		}
 	}
-	newest, err := newestLayout("node")
+	newest, err := sqlite.NewestLayout("node")
 	if err != nil {
 		return c, err
 	}
@@ -126,7 +108,7 @@ func inspect(ctx context.Context, db *sql.DB) (Contents, error) {
 	if err != nil {
 		return c, err
 	}
-	s := &Store{reader: db, writer: &session{db: db, conn: conn}, schemas: map[model.SchemaHash]*model.Schema{}}
+	s := &Store{reader: db, writer: sqlite.NewSession(db, conn), schemas: map[model.SchemaHash]*model.Schema{}}
 	if err := s.describe(ctx, &c); err != nil {
 		return c, errors.Join(err, conn.Close())
 	}
@@ -151,19 +133,19 @@ func inspect(ctx context.Context, db *sql.DB) (Contents, error) {
 
 // Upgrade migrates a copy of node.db that no node is using to this version's layout.
 func Upgrade(ctx context.Context, file string) error {
-	s, err := openSession(ctx, file, authoritative, "node")
+	s, err := sqlite.OpenSession(ctx, file, sqlite.Authoritative, "node")
 	if err != nil {
 		return err
 	}
-	return errors.Join(s.checkpointWAL(true), s.close())
+	return errors.Join(s.CheckpointWAL(true), s.Close())
 }
 
 // describe reads the database's owner and position.
 func (s *Store) describe(ctx context.Context, c *Contents) error {
 	var node, name []byte
 	err := errors.Join(
-		s.writer.conn.QueryRowContext(ctx, "SELECT value FROM meta WHERE key = 'node'").Scan(&node),
-		s.writer.conn.QueryRowContext(ctx, "SELECT value FROM meta WHERE key = 'name'").Scan(&name))
+		s.writer.Conn.QueryRowContext(ctx, "SELECT value FROM meta WHERE key = 'node'").Scan(&node),
+		s.writer.Conn.QueryRowContext(ctx, "SELECT value FROM meta WHERE key = 'name'").Scan(&name))
 	if err != nil {
 		return err
 	}
@@ -180,7 +162,7 @@ func (s *Store) describe(ctx context.Context, c *Contents) error {
 		return err
 	}
 	c.Revision = model.Revision{Epoch: c.Chain.Last().Epoch, Number: s.state.revision}
-	c.Restores, err = readRestores(ctx, s.writer.conn)
+	c.Restores, err = readRestores(ctx, s.writer.Conn)
 	return err
 }
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"banyan/model"
+	"banyan/store/internal/sqlite"
 
 	"github.com/mattn/go-sqlite3"
 )
@@ -49,7 +50,7 @@ type Snapshot struct {
 // Snapshot opens a Snapshot, which the caller closes. It has a connection of its own, so that a
 // long scan does not take one from other readers.
 func (s *Store) Snapshot() (*Snapshot, error) {
-	db := authoritative.open(s.nodeFile(), 1, true)
+	db := sqlite.Authoritative.Open(s.nodeFile(), 1, true)
 	tx, err := db.Begin()
 	if err != nil {
 		return nil, errors.Join(err, db.Close())
@@ -75,7 +76,7 @@ func (s *Snapshot) walk(ctx context.Context, p *comparedTable, visit func(name s
 	if err != nil {
 		return err
 	}
-	return scanAll(rows, func(rows *sql.Rows) error {
+	return sqlite.ScanAll(rows, func(rows *sql.Rows) error {
 		var name string
 		var value sql.RawBytes
 		var opaque bool
@@ -160,7 +161,7 @@ func (p *comparedTable) describe(raw []byte, opaque bool) string {
 	case opaque:
 		return strconv.Itoa(len(raw)) + " bytes"
 	case p.name == itemSetting:
-		value, err := decodeValue(raw)
+		value, err := sqlite.DecodeValue(raw)
 		if err != nil {
 			return "(damaged)"
 		}
@@ -179,7 +180,7 @@ func (s *Snapshot) AuditAfter(ctx context.Context, revision uint64, visit func(I
 	if err != nil {
 		return err
 	}
-	return scanAll(rows, func(rows *sql.Rows) error {
+	return sqlite.ScanAll(rows, func(rows *sql.Rows) error {
 		var at model.Time
 		var who, what, outcome string
 		if err := rows.Scan(&at, &who, &what, &outcome); err != nil {

@@ -4,6 +4,7 @@ import (
 	"database/sql"
 
 	"banyan/model"
+	"banyan/store/internal/sqlite"
 	"banyan/tree"
 )
 
@@ -185,7 +186,7 @@ func setValue(put *tree.Put, name string, encoded []byte) error {
 	if at < 0 {
 		return model.Errorf(model.KindCorrupt, "%s has a stored setting %s, which its kind %s does not have", put.Path, name, put.Schema.Kind)
 	}
-	value, err := decodeValue(encoded)
+	value, err := sqlite.DecodeValue(encoded)
 	if err != nil {
 		return err
 	}

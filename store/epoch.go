@@ -23,7 +23,7 @@ func (c *chains) epochOf(ordinal uint64) model.Epoch {
 func (s *Store) loadState(ctx context.Context) error {
 	st := &s.state
 	var head, trimmed []byte
-	row := s.writer.conn.QueryRowContext(ctx,
+	row := s.writer.Conn.QueryRowContext(ctx,
 		"SELECT revision, change, context, horizon, audit, audit_hash, audit_trimmed, audit_trimmed_hash FROM counters WHERE key = 1")
 	err := row.Scan(&st.revision, &st.change, &st.context, &st.horizon, &st.audit.Seq, &head, &st.auditTrimmed.Seq, &trimmed)
 	if err != nil {
@@ -38,11 +38,11 @@ func (s *Store) loadState(ctx context.Context) error {
 	copy(st.auditTrimmed.Hash[:], trimmed)
 	// Rows that someone added after the last genuine one stay as evidence; new rows follow them.
 	var last uint64
-	if err := s.writer.conn.QueryRowContext(ctx, "SELECT coalesce(max(seq), 0) FROM audit").Scan(&last); err != nil {
+	if err := s.writer.Conn.QueryRowContext(ctx, "SELECT coalesce(max(seq), 0) FROM audit").Scan(&last); err != nil {
 		return err
 	}
 	st.audit.Seq = max(st.audit.Seq, last)
-	rows, err := s.writer.conn.QueryContext(ctx, "SELECT ordinal, random, first_revision, first_change, first_context FROM epochs ORDER BY ordinal")
+	rows, err := s.writer.Conn.QueryContext(ctx, "SELECT ordinal, random, first_revision, first_change, first_context FROM epochs ORDER BY ordinal")
 	if err != nil {
 		return err
 	}
@@ -67,7 +67,7 @@ func (c *chains) add(e model.Epoch, revision, change, number uint64) {
 // beginEpoch generates this run's epoch and stores it with an ordinary commit.
 func (s *Store) beginEpoch() error {
 	last := s.state.chains.revision.Last().Epoch.Ordinal
-	greatest, lost := s.mirrors.numbers(last)
+	greatest, lost := s.mirrors.Numbers(last)
 	open := OpenEpoch{Epoch: model.Epoch{Ordinal: last + 1, Random: s.cfg.Random()}, LeastChange: greatest + 1, LostFrom: lost}
 	tx, err := s.Begin()
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"banyan/model"
+	"banyan/store/internal/sqlite"
 
 	"github.com/mattn/go-sqlite3"
 )
@@ -26,12 +27,12 @@ type Examined struct {
 // lose data.
 func SQLiteVersion() (string, error) {
 	text, _, _ := sqlite3.Version()
-	return text, checkSQLite()
+	return text, sqlite.CheckVersion()
 }
 
 // Layout returns the layout of node.db, which is the newest that this version knows.
 func (s *Store) Layout() int {
-	newest, err := newestLayout("node")
+	newest, err := sqlite.NewestLayout("node")
 	if err != nil {
 		return 0 // cannot happen: opening the store has already read the layouts
 	}
@@ -60,9 +61,9 @@ func Examine(ctx context.Context, dir string) (Examined, error) {
 		defer lock.Close()
 	}
 	e.Running = running
-	db := authoritative.open(file, 1, true)
+	db := sqlite.Authoritative.Open(file, 1, true)
 	defer db.Close()
-	if e.Newest, err = newestLayout("node"); err != nil {
+	if e.Newest, err = sqlite.NewestLayout("node"); err != nil {
 		return e, err
 	}
 	if err := db.QueryRowContext(ctx, "PRAGMA user_version").Scan(&e.Layout); err != nil {
@@ -87,3 +88,6 @@ func holdIfFree(name string) (lock *os.File, running string, err error) {
 	holder, err := io.ReadAll(io.LimitReader(lock, 32))
 	return nil, strings.TrimSpace(string(holder)), errors.Join(err, lock.Close())
 }
+
+// Layouts returns the layout that this version writes for each type of file.
+func Layouts() map[string]int { return sqlite.Layouts() }

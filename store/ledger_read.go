@@ -8,6 +8,7 @@ import (
 	"math"
 
 	"banyan/model"
+	"banyan/store/internal/sqlite"
 )
 
 // The functions in this file read committed rows, without bodies and results.
@@ -139,5 +140,5 @@ func (s *Store) eachRow(ctx context.Context, scan func(*sql.Rows) error, query s
 	if err != nil {
 		return err
 	}
-	return scanAll(rows, scan)
+	return sqlite.ScanAll(rows, scan)
 }

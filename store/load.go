@@ -3,14 +3,11 @@ package store
 import (
 	"context"
 	"database/sql"
-	"runtime"
-	"sync"
 
 	"banyan/model"
 	wire "banyan/proto"
+	"banyan/store/mirror"
 	"banyan/tree"
-
-	"golang.org/x/sync/errgroup"
 )
 
 // countContexts sizes the list in advance, since growing it row by row allocates five times as
@@ -73,15 +70,6 @@ func (s *Store) ownSettings(ctx context.Context, puts []tree.Put, at map[int64]i
 	return rows.Err()
 }
 
-// Mount says where a mirror's contexts go in the live tree.
-type Mount struct {
-	ID   model.ContextID // ID of the mount's own context
-	Path model.Path
-	// Each, if not nil, receives each row before it goes into the tree, and the total count, so
-	// that the caller can resume mirroring.
-	Each func(row *MirrorRow, count int)
-}
-
 // Tree receives what Load reads. *tree.Tree implements it.
 type Tree interface {
 	Apply(puts []tree.Put, removals []tree.Removal) (first uint64)
@@ -97,37 +85,23 @@ const loadChunk = 4096
 // FirstChange, in change number order. It deletes the mirrors of other mounts. If a mirror is
 // missing or damaged, removals below its mount are unknown, so the horizon is raised past the start
 // of this epoch and returning consumers must compare.
-func (s *Store) Load(ctx context.Context, own []tree.Put, mounts []Mount, into Tree) (contexts int, err error) {
+func (s *Store) Load(ctx context.Context, own []tree.Put, mounts []mirror.Mount, into Tree) (contexts int, err error) {
 	horizon := s.state.horizon
 	stones, err := s.ownTombstones(ctx)
 	if err != nil {
 		return 0, err
 	}
-	read, err := s.readMirrors(ctx, mounts)
+	loaded, err := s.mirrors.Load(ctx, mounts)
 	if err != nil {
 		return 0, err
 	}
 
 	sources := []*fileContents{{puts: own, stones: stones}}
-	wanted := map[model.ContextID]bool{}
-	lost := s.mirrors.lost || s.cfg.Replica && len(mounts) > 0 // see Lead
-	for _, r := range read {
-		wanted[r.mirror.id] = true
-		lost = lost || !r.complete
-		horizon = max(horizon, r.mirror.horizon)
-		sources = append(sources, r.found)
+	for _, m := range loaded.Mirrors {
+		sources = append(sources, &fileContents{puts: m.Puts, stones: m.Stones})
 	}
-
-	for _, m := range s.mirrors.all() {
-		if !wanted[m.id] {
-			s.log.Info("deleting the cache of a removed mount", "mount", m.id.Number)
-			lost = true
-			if err := s.DropMirror(m.id); err != nil {
-				return 0, err
-			}
-		}
-	}
-	if lost {
+	horizon = max(horizon, loaded.Horizon)
+	if loaded.Lost || s.cfg.Replica && len(mounts) > 0 { // see Lead
 		// One past the start, since even a consumer that is complete up to the previous epoch may
 		// have contexts that were lost with the mirror.
 		horizon = max(horizon, s.FirstChange()+1)
@@ -135,39 +109,6 @@ func (s *Store) Load(ctx context.Context, own []tree.Put, mounts []Mount, into T
 	contexts = merge(sources, into)
 	into.Bury(nil, horizon)
 	return contexts, nil
-}
-
-// mirrorContents is the result of Mirror.read.
-type mirrorContents struct {
-	mirror   *Mirror
-	found    *fileContents
-	complete bool // the removals below the mount are known
-}
-
-// readMirrors reads the mirrors of mounts on all CPUs. It calls only one Mount.Each at a time.
-func (s *Store) readMirrors(ctx context.Context, mounts []Mount) ([]mirrorContents, error) {
-	var calling sync.Mutex
-	var readers errgroup.Group
-	readers.SetLimit(runtime.GOMAXPROCS(0))
-
-	read := make([]mirrorContents, len(mounts))
-	for i, mount := range mounts {
-		if each := mount.Each; each != nil {
-			mount.Each = func(row *MirrorRow, count int) {
-				calling.Lock()
-				defer calling.Unlock()
-				each(row, count)
-			}
-		}
-		readers.Go(func() (err error) {
-			r := &read[i]
-			if r.mirror, err = s.Mirror(ctx, mount.ID, mount.Path); err == nil {
-				r.found, r.complete, err = r.mirror.read(ctx, mount)
-			}
-			return err
-		})
-	}
-	return read, readers.Wait()
 }
 
 // fileContents holds the contexts and tombstones of one file, each in change number order.

@@ -1,10 +1,6 @@
 package store
 
 import (
-	"banyan/durable"
-	"errors"
-	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -19,8 +15,6 @@ const (
 	// logPause is how long writes are refused without retrying after a checkpoint found the disk
 	// full.
 	logPause = 100 * time.Millisecond
-	// diskFullPause is how long non-urgent work waits before retrying on a full disk.
-	diskFullPause = time.Second
 )
 
 // KeepLogShort checkpoints the WAL when it is long. Call it between transactions. SQLite's
@@ -39,7 +33,7 @@ func (s *Store) KeepLogShort() error {
 	defer s.writing.Unlock()
 	// The WAL file keeps its size when it is reused after a checkpoint, so a large file only means
 	// that the real length is worth querying.
-	length, left, err := s.writer.logLength()
+	length, left, err := s.writer.LogLength()
 	tooLong := left > 0 && length >= blockingLogFactor*s.cfg.LongLog
 	if err != nil || left < s.cfg.LongLog && !tooLong {
 		return failure("reading the size of the write-ahead log", err)
@@ -58,7 +52,7 @@ func (s *Store) checkpointLog(all bool) error {
 	if err := s.cfg.Fault("checkpoint"); err != nil {
 		return failure("checkpointing the write-ahead log", err)
 	}
-	err := failure("checkpointing the write-ahead log", s.writer.checkpointWAL(all))
+	err := failure("checkpointing the write-ahead log", s.writer.CheckpointWAL(all))
 	s.diskFullAt = time.Time{}
 	if IsFull(err) {
 		s.diskFullAt = time.Now()
@@ -76,34 +70,6 @@ func (s *Store) retryCheckpoint() error {
 		return &Failure{Doing: "checkpointing the write-ahead log", Full: true, Err: syscall.ENOSPC}
 	}
 	return s.checkpointLog(false)
-}
-
-// rewriteLog rewrites a previous process's WAL in place before it is trusted. If that process died
-// of a failed fsync, the data is in the page cache but not on disk, and no later fsync would write
-// it. SQLite would append after it, and a power cut would lose everything after the hole.
-func rewriteLog(name string) error {
-	file, err := os.OpenFile(name, os.O_RDWR, 0)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	block := make([]byte, 1<<20)
-	for at := int64(0); ; {
-		n, err := file.ReadAt(block, at)
-		if _, problem := file.WriteAt(block[:n], at); problem != nil {
-			return problem
-		}
-		at += int64(n)
-		if errors.Is(err, io.EOF) {
-			return durable.Sync(file)
-		}
-		if err != nil {
-			return err
-		}
-	}
 }
 
 func (s *Store) logFile() string { return filepath.Join(s.cfg.Dir, "node.db-wal") }

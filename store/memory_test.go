@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"banyan/internal/needs"
+	"banyan/store/internal/sqlite"
 )
 
 var resident = regexp.MustCompile(`RssAnon:\s+(\d+) kB`)
@@ -35,14 +36,14 @@ func TestMemoryOfMirrorsIsGivenBack(t *testing.T) {
 	opened.Add(100)
 	for i := range 100 {
 		work.Go(func() {
-			s, err := openSession(t.Context(), filepath.Join(dir, strconv.Itoa(i)), cache, "mirror")
+			s, err := sqlite.OpenSession(t.Context(), filepath.Join(dir, strconv.Itoa(i)), sqlite.Cache, "mirror")
 			opened.Done()
 			if err != nil {
 				t.Error(err)
 				return
 			}
 			opened.Wait()
-			if err := s.close(); err != nil {
+			if err := s.Close(); err != nil {
 				t.Error(err)
 			}
 		})
@@ -73,7 +74,7 @@ func TestMemoryOfALongLifeIsBounded(t *testing.T) {
 		}
 		size += info.Size()
 	}
-	most := int64(authoritative.cachePages+4<<10) << 10
+	most := int64(sqlite.Authoritative.CachePages+4<<10) << 10
 	took := Taken() - before
 	t.Logf("%d KiB of a file of %d KiB", took>>10, size>>10)
 	if size < 3*most/2 || took > most {
@@ -88,7 +89,7 @@ func TestMemoryOfAQuietLifeStays(t *testing.T) {
 		n, before := openNode(t, Config{Dir: t.TempDir()}), Taken()
 		for range 20 {
 			n.submit(auditRows()...)
-			time.Sleep(pageCacheLifetime / 2)
+			time.Sleep(sqlite.PageCacheLifetime / 2)
 		}
 		if took := Taken() - before; took > 2<<20 {
 			t.Errorf("%d KiB are held", took>>10)

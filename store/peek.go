@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"banyan/model"
+	"banyan/store/internal/sqlite"
 )
 
 // Peek lets read use the contexts, secrets and records of a stopped node, and keeps the node from
@@ -34,17 +35,17 @@ func Peek(ctx context.Context, dir string, sealer Sealer, read func(*Store) erro
 }
 
 func peekFile(ctx context.Context, file string, sealer Sealer, read func(*Store) error) error {
-	db := authoritative.open(file, 2, true)
+	db := sqlite.Authoritative.Open(file, 2, true)
 	defer db.Close()
 
-	newest, err := newestLayout("node")
+	newest, err := sqlite.NewestLayout("node")
 	if err != nil {
 		return err
 	}
 	var layout int
 	switch err := db.QueryRowContext(ctx, "PRAGMA user_version").Scan(&layout); {
 	case err != nil:
-		return cannotOpen(filepath.Dir(file), err, false)
+		return sqlite.CannotOpen(filepath.Dir(file), err, false)
 	case layout > newest:
 		return &model.Error{Kind: model.KindUnsupported, Detail: "a newer version of banyan wrote " + file, Remedy: "use that version"}
 	case layout < newest:
@@ -82,6 +83,6 @@ func readOnly(ctx context.Context, db *sql.DB, sealer Sealer) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Store{cfg: Config{Sealer: sealer}, reader: db, writer: &session{db: db, conn: conn}, schemas: map[model.SchemaHash]*model.Schema{}}
+	s := &Store{cfg: Config{Sealer: sealer}, reader: db, writer: sqlite.NewSession(db, conn), schemas: map[model.SchemaHash]*model.Schema{}}
 	return s, errors.Join(s.describe(ctx, &Contents{}), conn.Close())
 }

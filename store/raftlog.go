@@ -10,6 +10,7 @@ import (
 
 	"banyan/durable"
 	"banyan/model"
+	"banyan/store/internal/sqlite"
 )
 
 // RaftEntry is one entry of the replicated log.
@@ -26,7 +27,7 @@ type RaftLog struct {
 	reader *sql.DB
 
 	mu     sync.Mutex // guards writer
-	writer *session
+	writer *sqlite.Session
 }
 
 // longRaftLog is the length at which the write-ahead log is checkpointed, in bytes.
@@ -34,14 +35,14 @@ const longRaftLog = 16 << 20
 
 // OpenRaftLog opens the file, or creates it.
 func OpenRaftLog(ctx context.Context, file string) (*RaftLog, error) {
-	if err := rewriteLog(file + "-wal"); err != nil {
+	if err := sqlite.RewriteLog(file + "-wal"); err != nil {
 		return nil, err
 	}
-	writer, err := openSession(ctx, file, appendOnly, "raft")
+	writer, err := sqlite.OpenSession(ctx, file, sqlite.AppendOnly, "raft")
 	if err != nil {
-		return nil, cannotOpen(file, err, isFullAt(filepath.Dir(file), err))
+		return nil, sqlite.CannotOpen(file, err, sqlite.IsFullAt(filepath.Dir(file), err))
 	}
-	l := &RaftLog{writer: writer, reader: appendOnly.open(file, 4, true)}
+	l := &RaftLog{writer: writer, reader: sqlite.AppendOnly.Open(file, 4, true)}
 	if err := durable.SyncDir(filepath.Dir(file)); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
@@ -52,19 +53,19 @@ func OpenRaftLog(ctx context.Context, file string) (*RaftLog, error) {
 func (l *RaftLog) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return errors.Join(l.reader.Close(), unlessFull(l.writer.checkpointWAL(true)), l.writer.close())
+	return errors.Join(l.reader.Close(), sqlite.UnlessFull(l.writer.CheckpointWAL(true)), l.writer.Close())
 }
 
 // change runs a transaction. Its error is a *Failure.
-func (l *RaftLog) change(do func(*session) error) error {
+func (l *RaftLog) change(do func(*sqlite.Session) error) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	_, left, err := l.writer.logLength()
+	_, left, err := l.writer.LogLength()
 	if err == nil && left >= longRaftLog {
-		err = l.writer.checkpointWAL(false)
+		err = l.writer.CheckpointWAL(false)
 	}
 	if err == nil {
-		err = l.writer.transaction(func() error { return do(l.writer) })
+		err = l.writer.Transaction(func() error { return do(l.writer) })
 	}
 	if err != nil {
 		return &Failure{File: "raft.db", Doing: "writing", Full: IsFull(err), Err: err}
@@ -74,10 +75,10 @@ func (l *RaftLog) change(do func(*session) error) error {
 
 // Append stores entries, all or none.
 func (l *RaftLog) Append(entries []RaftEntry) error {
-	return l.change(func(s *session) error {
+	return l.change(func(s *sqlite.Session) error {
 		for _, e := range entries {
-			err := s.exec("INSERT OR REPLACE INTO entries (number, term, type, time, sum, data) VALUES (?1, ?2, ?3, ?4, ?5, ?6)",
-				e.Index, e.Term, e.Type, int64(e.Time), crc32.Checksum(e.Data, castagnoli), notNil(e.Data))
+			err := s.Exec("INSERT OR REPLACE INTO entries (number, term, type, time, sum, data) VALUES (?1, ?2, ?3, ?4, ?5, ?6)",
+				e.Index, e.Term, e.Type, int64(e.Time), crc32.Checksum(e.Data, sqlite.Castagnoli), sqlite.NotNil(e.Data))
 			if err != nil {
 				return err
 			}
@@ -88,8 +89,8 @@ func (l *RaftLog) Append(entries []RaftEntry) error {
 
 // Delete removes the entries from first through last.
 func (l *RaftLog) Delete(first, last uint64) error {
-	return l.change(func(s *session) error {
-		return s.exec("DELETE FROM entries WHERE number >= ?1 AND number <= ?2", first, last)
+	return l.change(func(s *sqlite.Session) error {
+		return s.Exec("DELETE FROM entries WHERE number >= ?1 AND number <= ?2", first, last)
 	})
 }
 
@@ -101,7 +102,7 @@ func (l *RaftLog) Entry(index uint64) (e RaftEntry, found bool, err error) {
 	if errors.Is(err, sql.ErrNoRows) {
 		return e, false, nil
 	}
-	if err == nil && sum != crc32.Checksum(e.Data, castagnoli) {
+	if err == nil && sum != crc32.Checksum(e.Data, sqlite.Castagnoli) {
 		err = model.Errorf(model.KindCorrupt, "entry %d of raft.db is damaged: %w", index, errChecksum)
 	}
 	return e, err == nil, err
@@ -122,8 +123,8 @@ func (l *RaftLog) Tail(entries uint64, bytes int64) (fit uint64, err error) {
 
 // Put stores a named value.
 func (l *RaftLog) Put(key string, value []byte) error {
-	return l.change(func(s *session) error {
-		return s.exec("INSERT OR REPLACE INTO meta (key, value) VALUES (?1, ?2)", key, notNil(value))
+	return l.change(func(s *sqlite.Session) error {
+		return s.Exec("INSERT OR REPLACE INTO meta (key, value) VALUES (?1, ?2)", key, sqlite.NotNil(value))
 	})
 }
 

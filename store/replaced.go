@@ -2,12 +2,11 @@ package store
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"net/url"
 	"os"
 
-	"github.com/mattn/go-sqlite3"
+	"banyan/store/internal/sqlite"
 )
 
 // ReplacedSpacePrefix begins the names of the record spaces that hold secrets which a change has
@@ -24,7 +23,7 @@ func (s *Store) CopyForBackup(ctx context.Context, file string) error {
 	rewritten, err := copyWithoutReplaced(ctx, file, cleaned)
 	if err != nil {
 		_ = os.Remove(cleaned) // it may not exist
-		return errors.Join(copyFailed(err), os.Remove(file))
+		return errors.Join(sqlite.CopyFailed(err), os.Remove(file))
 	}
 	if !rewritten {
 		return nil
@@ -40,7 +39,7 @@ func (s *Store) CopyForBackup(ctx context.Context, file string) error {
 func copyWithoutReplaced(ctx context.Context, file, cleaned string) (rewritten bool, err error) {
 	values := url.Values{"mode": {"rw"}, "_journal_mode": {"OFF"}, "_synchronous": {"OFF"}}
 	name := (&url.URL{Scheme: "file", Opaque: (&url.URL{Path: file}).EscapedPath(), RawQuery: values.Encode()}).String()
-	db := sql.OpenDB(connector{&sqlite3.SQLiteDriver{}, name})
+	db := sqlite.OpenPlain(name)
 	defer db.Close()
 
 	deleted, err := db.ExecContext(ctx, "DELETE FROM records WHERE space >= ?1 AND space < ?2", ReplacedSpacePrefix, ReplacedSpacePrefix+"\xff")

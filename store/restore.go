@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"banyan/model"
+	"banyan/store/internal/sqlite"
 )
 
 // Restore records one restore of a node from a backup. The list stays with the database. Of two
@@ -69,22 +70,22 @@ func readRestores(ctx context.Context, conn *sql.Conn) ([]Restore, error) {
 // MarkRestored records a restore in a copy of node.db that no node is using. The next start finds
 // it and begins a new epoch.
 func MarkRestored(ctx context.Context, file string, r Restore) error {
-	s, err := openSession(ctx, file, authoritative, "node")
+	s, err := sqlite.OpenSession(ctx, file, sqlite.Authoritative, "node")
 	if err != nil {
 		return err
 	}
-	list, err := readRestores(ctx, s.conn)
+	list, err := readRestores(ctx, s.Conn)
 	if err == nil {
 		list = append(list, r)
 		var raw []byte
 		if raw, err = json.Marshal(list[max(0, len(list)-MostRestores):]); err == nil {
-			err = s.exec("INSERT INTO meta (key, value) VALUES ('restores', ?1) ON CONFLICT (key) DO UPDATE SET value = excluded.value", raw)
+			err = s.Exec("INSERT INTO meta (key, value) VALUES ('restores', ?1) ON CONFLICT (key) DO UPDATE SET value = excluded.value", raw)
 		}
 	}
 	if err == nil {
-		err = s.checkpointWAL(true)
+		err = s.CheckpointWAL(true)
 	}
-	if err := errors.Join(err, s.close()); err != nil {
+	if err := errors.Join(err, s.Close()); err != nil {
 		return failure("recording the restore", err)
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 
 	"banyan/model"
 	wire "banyan/proto"
+	"banyan/store/internal/sqlite"
 )
 
 // contextRow is a row of the contexts table.
@@ -128,7 +129,7 @@ func (t *Transaction) schema(hash model.SchemaHash) (*model.Schema, error) {
 		if err := rows.Scan(&body); err != nil {
 			return err
 		}
-		schema, err = decodeSchema(hash[:], body)
+		schema, err = sqlite.DecodeSchema(hash[:], body)
 		return err
 	}, "SELECT body FROM schemas WHERE hash = ?1", hash[:])
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"banyan/model"
+	"banyan/store/internal/sqlite"
 )
 
 // Sealer encrypts values with the node's key. A value decrypts only for the same setting of the
@@ -114,7 +115,7 @@ func (s *Store) seal(id model.ContextID, schema *model.Schema, settings []Settin
 		if setting.Value.Type() != schema.Settings[at].Type {
 			return nil, model.Errorf(model.KindInvalid, "setting %s is of type %s, not %s", setting.Name, schema.Settings[at].Type, setting.Value.Type())
 		}
-		plain, err := encodeValue(setting.Value)
+		plain, err := sqlite.EncodeValue(setting.Value)
 		if err != nil {
 			return nil, err
 		}
@@ -163,7 +164,7 @@ func (s *Store) Schema(ctx context.Context, hash model.SchemaHash) (*model.Schem
 	if err != nil {
 		return nil, err
 	}
-	schema, err := decodeSchema(hash[:], body)
+	schema, err := sqlite.DecodeSchema(hash[:], body)
 	if err != nil {
 		return nil, err
 	}
@@ -196,7 +197,7 @@ func (s *Store) Secret(ctx context.Context, id model.ContextID, name string) (mo
 			Remedy: "set it again",
 		}
 	}
-	return decodeValue(plain)
+	return sqlite.DecodeValue(plain)
 }
 
 // SecretsSet lists the secret settings of local contexts that have a value.

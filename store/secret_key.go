@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"banyan/model"
+	"banyan/store/internal/sqlite"
 )
 
 // ErrWrongKey says that a database has secrets, and that the key decrypts none of them.
@@ -17,7 +18,7 @@ func (s *Store) CheckKey(ctx context.Context) error { return checkKey(ctx, s.rea
 
 // ExamineKey is CheckKey for a node's directory, whether or not the node is running.
 func ExamineKey(ctx context.Context, dir string, sealer Sealer) error {
-	db := authoritative.open(filepath.Join(dir, "node.db"), 1, true)
+	db := sqlite.Authoritative.Open(filepath.Join(dir, "node.db"), 1, true)
 	defer db.Close()
 	return checkKey(ctx, db, sealer)
 }

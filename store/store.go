@@ -15,6 +15,9 @@ import (
 
 	"banyan/durable"
 	"banyan/model"
+	"banyan/store/internal/extent"
+	"banyan/store/internal/sqlite"
+	"banyan/store/mirror"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -94,8 +97,8 @@ type Store struct {
 	cfg    Config
 	log    hclog.Logger
 	lock   *os.File
-	clock  *clockWatch // nil without Config.WatchClock
-	writer *session    // used only by the single open Transaction
+	clock  *clockWatch     // nil without Config.WatchClock
+	writer *sqlite.Session // used only by the single open Transaction
 	reader *sql.DB
 
 	// state is what the next Transaction starts from.
@@ -116,8 +119,7 @@ type Store struct {
 	schemasMu sync.Mutex
 	schemas   map[model.SchemaHash]*model.Schema
 
-	mirrors mirrorSet
-	values  *sampleFile
+	mirrors *mirror.Set
 
 	restores []Restore    // history of restores, as read at start-up
 	copying  atomic.Int32 // copies of node.db in progress
@@ -129,30 +131,16 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
 	}
-	if err := checkSQLite(); err != nil {
+	if err := sqlite.CheckVersion(); err != nil {
 		return nil, err
 	}
-	s := &Store{cfg: cfg, log: cfg.Logger, schemas: map[model.SchemaHash]*model.Schema{}}
+	s := &Store{cfg: cfg, log: cfg.Logger, mirrors: mirror.NewSet(cfg.Dir, cfg.Node, cfg.Logger), schemas: map[model.SchemaHash]*model.Schema{}}
 	if err := s.open(ctx); err != nil {
-		full := isFullAt(cfg.Dir, err) // check before closing, which frees inodes
+		full := sqlite.IsFullAt(cfg.Dir, err) // check before closing, which frees inodes
 		problem := s.Close()
-		return nil, errors.Join(cannotOpen(cfg.Dir, err, full), problem)
+		return nil, errors.Join(sqlite.CannotOpen(cfg.Dir, err, full), problem)
 	}
 	return s, nil
-}
-
-// cannotOpen explains why a directory cannot be used. A node writes before anything else, so it
-// cannot start on a full disk.
-func cannotOpen(dir string, err error, full bool) error {
-	e := &model.Error{Kind: model.KindOf(err), Op: "open " + dir, Err: err}
-	if full {
-		e.Kind = model.KindExhausted
-		e.Detail = "the disk is full"
-		e.Remedy = "make room on it, or free inodes, and start the node again; nothing is lost"
-	} else {
-		explainDamage(dir, e)
-	}
-	return e
 }
 
 func (s *Store) open(ctx context.Context) error {
@@ -168,14 +156,14 @@ func (s *Store) open(ctx context.Context) error {
 		s.clock = newClockWatch(s.cfg.Dir, s.cfg.Now, s.log)
 	}
 
-	if err := rewriteLog(s.logFile()); err != nil {
+	if err := sqlite.RewriteLog(s.logFile()); err != nil {
 		return fmt.Errorf("rewriting the write-ahead log: %w", err)
 	}
 	file := s.nodeFile()
-	if s.writer, err = openSession(ctx, file, authoritative, "node"); err != nil {
+	if s.writer, err = sqlite.OpenSession(ctx, file, sqlite.Authoritative, "node"); err != nil {
 		return err
 	}
-	s.reader = authoritative.open(file, s.cfg.ReaderConnections, true)
+	s.reader = sqlite.Authoritative.Open(file, s.cfg.ReaderConnections, true)
 	if err := durable.SyncDir(s.cfg.Dir); err != nil {
 		return err
 	}
@@ -186,7 +174,7 @@ func (s *Store) open(ctx context.Context) error {
 	if err := s.loadState(ctx); err != nil {
 		return err
 	}
-	if s.restores, err = readRestores(ctx, s.writer.conn); err != nil {
+	if s.restores, err = readRestores(ctx, s.writer.Conn); err != nil {
 		return err
 	}
 	if s.cfg.Replica {
@@ -194,22 +182,37 @@ func (s *Store) open(ctx context.Context) error {
 		return nil
 	}
 
-	if err := s.openCaches(ctx); err != nil {
+	if err := s.mirrors.Open(ctx); err != nil {
 		return err
 	}
 	if err := s.beginEpoch(); err != nil {
 		return err
 	}
-	s.renewExtents()
+	extent.Renew(s.cfg.Dir, s.RevisionChain())
 	return nil
 }
+
+// Directory returns the node's directory.
+func (s *Store) Directory() string { return s.cfg.Dir }
+
+// Node returns the node's ID.
+func (s *Store) Node() model.NodeID { return s.cfg.Node }
+
+// IsReplica returns Config.Replica.
+func (s *Store) IsReplica() bool { return s.cfg.Replica }
+
+// Logger returns the logger for the node's files.
+func (s *Store) Logger() hclog.Logger { return s.log }
+
+// Mirrors returns the node's caches. Those of a replica are open only while it leads.
+func (s *Store) Mirrors() *mirror.Set { return s.mirrors }
 
 func (s *Store) nodeFile() string { return filepath.Join(s.cfg.Dir, "node.db") }
 
 // checkOwner verifies that the directory belongs to this node.
 func (s *Store) checkOwner(ctx context.Context) error {
 	var owner []byte
-	err := s.writer.conn.QueryRowContext(ctx, "SELECT value FROM meta WHERE key = 'node'").Scan(&owner)
+	err := s.writer.Conn.QueryRowContext(ctx, "SELECT value FROM meta WHERE key = 'node'").Scan(&owner)
 	switch {
 	case errors.Is(err, sql.ErrNoRows):
 	case err != nil:
@@ -220,7 +223,7 @@ func (s *Store) checkOwner(ctx context.Context) error {
 			Remedy: "start it with the keys that it was made with, or give this node a directory of its own",
 		}
 	}
-	_, err = s.writer.conn.ExecContext(ctx, "INSERT INTO meta (key, value) VALUES ('node', ?1), ('name', ?2) ON CONFLICT (key) DO UPDATE SET value = excluded.value",
+	_, err = s.writer.Conn.ExecContext(ctx, "INSERT INTO meta (key, value) VALUES ('node', ?1), ('name', ?2) ON CONFLICT (key) DO UPDATE SET value = excluded.value",
 		s.cfg.Node[:], []byte(s.cfg.Name))
 	return err
 }
@@ -233,21 +236,12 @@ func (s *Store) Close() error {
 		problems = append(problems, s.reader.Close())
 	}
 	if s.writer != nil {
-		problems = append(problems, unlessFull(s.writer.checkpointWAL(true)), s.writer.close())
+		problems = append(problems, sqlite.UnlessFull(s.writer.CheckpointWAL(true)), s.writer.Close())
 	}
 	if s.lock != nil {
 		problems = append(problems, s.lock.Close())
 	}
 	return errors.Join(problems...)
-}
-
-// unlessFull ignores a disk-full error. What could not be checkpointed stays in the WAL for the
-// next start.
-func unlessFull(err error) error {
-	if IsFull(err) {
-		return nil
-	}
-	return err
 }
 
 // Check reads all of node.db and reports any corruption. It takes about a second per GB.

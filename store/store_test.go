@@ -76,7 +76,7 @@ type node struct {
 	t    testing.TB
 }
 
-func openNode(t testing.TB, cfg Config, mounts ...Mount) *node {
+func openNode(t testing.TB, cfg Config) *node {
 	t.Helper()
 	if cfg.Node.IsZero() {
 		cfg.Node = nodeA
@@ -94,19 +94,19 @@ func openNode(t testing.TB, cfg Config, mounts ...Mount) *node {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Load(t.Context(), own, mounts, n.tree); err != nil {
+	if _, err := s.Load(t.Context(), own, nil, n.tree); err != nil {
 		t.Fatal(err)
 	}
 	return n
 }
 
 // reopen closes the node and opens its directory again.
-func (n *node) reopen(mounts ...Mount) *node {
+func (n *node) reopen() *node {
 	n.t.Helper()
 	if err := n.Close(); err != nil {
 		n.t.Fatal(err)
 	}
-	return openNode(n.t, Config{Dir: n.cfg.Dir, Node: n.cfg.Node}, mounts...)
+	return openNode(n.t, Config{Dir: n.cfg.Dir, Node: n.cfg.Node})
 }
 
 // submit does commits in one transaction and shows them.
@@ -233,37 +233,16 @@ func kindIs(t *testing.T, err error, want model.ErrorKind) {
 	}
 }
 
-func TestOldSQLiteIsRefused(t *testing.T) {
-	kindIs(t, newEnough("3.51.2", 3051002), model.KindUnsupported)
-	if err := newEnough("3.51.3", 3051003); err != nil {
-		t.Error(err)
-	}
-}
-
 func TestOpenChecksDurability(t *testing.T) {
 	n := openNode(t, Config{Dir: t.TempDir()})
 	for pragma, want := range map[string]string{"synchronous": "2", "journal_mode": "wal", "foreign_keys": "1", "wal_autocheckpoint": "0"} {
 		var got string
-		if err := n.writer.conn.QueryRowContext(t.Context(), "PRAGMA "+pragma).Scan(&got); err != nil || got != want {
+		if err := n.writer.Conn.QueryRowContext(t.Context(), "PRAGMA "+pragma).Scan(&got); err != nil || got != want {
 			t.Errorf("%s of the writer is %s (%v), want %s", pragma, got, err, want)
 		}
 	}
 	if _, err := n.reader.Exec("DELETE FROM epochs"); err == nil {
 		t.Error("a reader could write")
-	}
-	// A database opened with weaker settings is refused.
-	db := cache.open(filepath.Join(t.TempDir(), "x.db"), 1, false)
-	defer db.Close()
-	conn, err := db.Conn(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Close()
-	if err := cache.check(t.Context(), conn); err != nil {
-		t.Error(err)
-	}
-	if err := authoritative.check(t.Context(), conn); err == nil || !strings.Contains(err.Error(), "synchronous=NORMAL") {
-		t.Errorf("a database with synchronous=NORMAL was taken for durable: %v", err)
 	}
 }
 

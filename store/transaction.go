@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"banyan/model"
+	"banyan/store/internal/sqlite"
 )
 
 // Failure is an error of the database itself, not of one commit. The file's state is unknown until
@@ -28,6 +29,13 @@ func (f *Failure) Error() string {
 
 // Unwrap returns the cause.
 func (f *Failure) Unwrap() error { return f.Err }
+
+// DiskFull returns Full, which IsFull prefers to the cause.
+func (f *Failure) DiskFull() bool { return f.Full }
+
+// IsFull reports whether an operation failed for lack of blocks, inodes or quota. It then had no
+// effect, and may be retried. A failed fsync never counts.
+func IsFull(err error) bool { return sqlite.IsFull(err) }
 
 // failure wraps an SQLite error in a Failure. An fsync error never counts as Full; see IsFull.
 func failure(doing string, err error) error {
@@ -71,7 +79,7 @@ func (s *Store) Begin() (*Transaction, error) {
 	t.schemas = map[model.SchemaHash]*model.Schema{}
 	err := s.retryCheckpoint()
 	if err == nil {
-		s.writer.releasePageCache()
+		s.writer.ReleasePageCache()
 		err = failure("beginning a transaction", t.step("begin", "BEGIN IMMEDIATE"))
 	}
 	if err != nil {
@@ -88,7 +96,7 @@ func (t *Transaction) Rollback() {
 	}
 	t.ended = true
 	// This fails harmlessly if SQLite has already rolled back.
-	_ = t.store.writer.exec("ROLLBACK")
+	_ = t.store.writer.Exec("ROLLBACK")
 	t.store.writing.Unlock()
 }
 
@@ -219,12 +227,12 @@ func (t *Transaction) step(name, query string, arguments ...any) error {
 	if err := t.store.cfg.Fault(name); err != nil {
 		return err
 	}
-	return t.store.writer.exec(query, arguments...)
+	return t.store.writer.Exec(query, arguments...)
 }
 
 // query calls scan for each row that a statement returns.
 func (t *Transaction) query(scan func(*sql.Rows) error, query string, arguments ...any) error {
-	return failure("reading", t.store.writer.query(scan, query, arguments...))
+	return failure("reading", t.store.writer.Query(scan, query, arguments...))
 }
 
 // Changes returns how many change numbers Commit needs.
@@ -275,11 +283,11 @@ func (t *Transaction) commit(first uint64, show bool) (shown Shown, err error) {
 
 // failedCommit returns the Failure for a failed COMMIT.
 func (t *Transaction) failedCommit(err error) error {
-	if !isIndexFull(err) {
+	if !sqlite.IsIndexFull(err) {
 		return failure("committing", err)
 	}
-	_ = t.store.writer.exec("ROLLBACK") // fails harmlessly if SQLite has already rolled back
-	if problem := t.store.writer.eraseFailedCommit(); problem != nil {
+	_ = t.store.writer.Exec("ROLLBACK") // fails harmlessly if SQLite has already rolled back
+	if problem := t.store.writer.EraseFailedCommit(); problem != nil {
 		return &Failure{Doing: "committing", Err: errors.Join(err, problem)} // a restart may or may not find the transaction
 	}
 	return failure("committing", err)

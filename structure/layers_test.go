@@ -283,6 +283,10 @@ func forbiddenInside(e edge) string {
 		return "" // a package's own outside test; child to parent
 	case strings.HasPrefix(e.to, e.from+"/internal/"):
 		return "" // its own inside, which the Go tool closes to all others
+	case strings.HasPrefix(e.from, "store/") && strings.HasPrefix(e.to, "store/internal/"):
+		return "" // SQLite and file formats, which the node's database, the event log and mirrors share
+	case e.from == "store" && e.to == "store/mirror":
+		return "" // an epoch's change numbers begin above those of all mirrors
 	case strings.HasPrefix(e.from, "devices/") && strings.HasPrefix(e.to, "devices/internal/"):
 		return "" // code that several drivers share, and that the scheduler does not need
 	case strings.HasPrefix(e.from, "topologies/") && strings.HasPrefix(e.to, "topologies/internal/"):
@@ -419,6 +423,9 @@ func TestForbidden(t *testing.T) {
 		{edge{from: "server/internal/workflows/tasks", to: "server/moduletest", test: true}, true},
 		{edge{from: "server/internal/workflows/tasks", to: "server/moduletest"}, false},
 		{edge{from: "store", to: "store/internal/ledger"}, true},
+		{edge{from: "store/eventlog", to: "store/internal/sqlite"}, true},
+		{edge{from: "store", to: "store/eventlog"}, false},
+		{edge{from: "store/eventlog", to: "store/mirror"}, false},
 		{edge{from: "proto", to: "proto/linkv1", generated: true}, true},
 		{edge{from: "proto/linkv1", to: "proto/valuev1", generated: true}, true},
 		{edge{from: "proto", to: "proto/other"}, false},

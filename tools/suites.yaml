@@ -184,11 +184,11 @@ suites:
       - failover TestEachFailingStep
       - &segments server/internal/timeseries/history/archive TestFaultsAtEachStepOfSegments|TestTheBudgetDeletesWholeSegments|TestRollupsLeaveTheirSegments
       - server/internal/timeseries/history/archive TestChangesBesideSegments|TestDamageIsAGap|TestALoweredRetentionFreesTheSpace|TestSteadyRecording.*
-      - store TestHeavy.*|Test(Event|Compaction)StepsCanFail|TestFewNumbersAreCounted|TestReadersWhileWordsCome
-      - store TestEventLogIsBounded|TestStartWithADamagedSegment|TestEventsThroughTiers|TestSumsAreAsCounted
-      - store TestLogIsMovedForItsLengthOnly|TestLogStaysShort|TestWishesThatChange|TestSearchOracleOverCompactedSegments
-      - store Test(Retention|CopiesOnce)OverCompactedSegments|TestManyStartsAreOfferedInParts|TestCopyDoesNotHoldUpTheWriter
-      - store TestNothingElseLooksLikeALostFile|TestOthersMayReadSegments|TestSearchInOrderOfCommit|TestLostFileIsReportedAbove
+      - store(/eventlog)? TestHeavy.*|Test(Event|Compaction)StepsCanFail|TestFewNumbersAreCounted|TestReadersWhileWordsCome
+      - store(/eventlog)? TestEventLogIsBounded|TestStartWithADamagedSegment|TestEventsThroughTiers|TestSumsAreAsCounted
+      - store(/eventlog)? TestLogIsMovedForItsLengthOnly|TestLogStaysShort|TestWishesThatChange|TestSearchOracleOverCompactedSegments
+      - store(/eventlog)? Test(Retention|CopiesOnce)OverCompactedSegments|TestManyStartsAreOfferedInParts|TestCopyDoesNotHoldUpTheWriter
+      - store(/eventlog)? TestNothingElseLooksLikeALostFile|TestOthersMayReadSegments|TestSearchInOrderOfCommit|TestLostFileIsReportedAbove
       - cmd/banyan TestApplySurvivesKills|TestConfirmedOutlivesAPowerCut
       - topologies TestHeavy(Queue|Broker|PostgresSink)SurvivesKills
       - topologies/trials Test.*(Backup|Disk).*|TestKilledAtEachStep|TestConfirmedSetOutlivesItsOwner|TestLastValuesOf.*
@@ -340,7 +340,7 @@ suites:
   - name: race-store
     race: true
     repeats:
-      - store .*
+      - store(/.*)? .*
     except:
       - .* TestHeavy.*|TestRealData.*|TestPowerCuts.*
       - *measuring
@@ -360,7 +360,7 @@ suites:
     repeats:
       - .* .*
     except:
-      - (devices|server|peering)(/.*)?|store|follow .* # in the other race suites
+      - (devices|server|peering|store)(/.*)?|follow .* # in the other race suites
       - structure .* # reads source code, and runs none of the product
       - topologies(/(bench|compat|hostile|machine|mqtt|siege|soak|trials|wan))? .* # networks of processes
       # Too slow under the detector, for code that other tests reach.

@@ -83,7 +83,7 @@ func (u *upgradeTrial) build(version string, flags ...string) string {
 func (u *upgradeTrial) withNewFormat(version string) string {
 	script, overlay := filepath.Join(u.work, "next.sql"), filepath.Join(u.work, "overlay.json")
 	write(u.T, script, "CREATE TABLE of_the_next_version (id INTEGER PRIMARY KEY) STRICT;")
-	write(u.T, overlay, fmt.Sprintf(`{"Replace": {"../store/sql/node/%04d.sql": %q}}`, store.Layouts()["node"]+1, script))
+	write(u.T, overlay, fmt.Sprintf(`{"Replace": {"../store/internal/sqlite/sql/node/%04d.sql": %q}}`, store.Layouts()["node"]+1, script))
 	return u.build(version, "-overlay", overlay)
 }
 

@@ -15,7 +15,7 @@ import (
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/federation/backups"
 	"banyan/server/internal/federation/linkadmin"
 	"banyan/server/internal/serving/api"
@@ -48,7 +48,7 @@ type Config struct {
 	Audit     *audit.Log
 	Auth      *auth.Auth
 	Router    *router.Router
-	Logs      *eventlog.Logs
+	Logs      *eventrecorder.Logs
 	Devices   *devicehub.Hub
 	Backups   *backups.Backups
 	Peers     linkadmin.Peers

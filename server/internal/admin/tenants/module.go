@@ -19,7 +19,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/router"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/federation/enrolment"
 	"banyan/tree"
 )
@@ -37,7 +37,7 @@ type Config struct {
 	controller.Env
 	Policies *auth.Policies
 	Router   *router.Router
-	Logs     *eventlog.Logs
+	Logs     *eventrecorder.Logs
 	History  History
 
 	Enrolment *enrolment.Enrolment

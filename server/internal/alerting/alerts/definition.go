@@ -19,7 +19,7 @@ import (
 	"banyan/server/internal/alerting/alerts/template"
 	"banyan/server/internal/alerting/checks/rule"
 	"banyan/server/internal/core/controller"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // Limits of a definition.
@@ -65,7 +65,7 @@ type spec struct {
 	onEvents              bool
 	log                   model.Log
 	whenEvent, clearEvent *condition.Condition
-	words                 store.Words // that the message of an event must have to raise an alert
+	words                 eventlog.Words // that the message of an event must have to raise an alert
 	by                    []string
 
 	actions      map[string]*corrective.Action // by kind of transition
@@ -301,7 +301,7 @@ func (s *spec) parseEvents(get func(string) model.Value) (err error) {
 		return invalid.Setting(settingWhen, `set it like when='name == "incident"'`, "the definition has no condition")
 	}
 
-	if s.words, err = store.ParseWords(get(settingText).Text()); err != nil {
+	if s.words, err = eventlog.ParseWords(get(settingText).Text()); err != nil {
 		return invalid.In(settingText, err)
 	}
 	if s.whenEvent, err = condition.Optional(get(settingWhen).Text()); err != nil {

@@ -17,7 +17,7 @@ import (
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/alerts/template"
 	"banyan/server/internal/core/controller"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 const (
@@ -97,7 +97,7 @@ func (e *engine) readPage(ctx context.Context, log model.Log) (more, used bool, 
 		return false, false, nil
 	}
 
-	page, err := e.Logs.All[log].Kept.Read(ctx, store.EventQuery{After: after, Wanted: func(event *model.KeptEvent) bool { return !lifecycle.IsTransition(event.Name) }})
+	page, err := e.Logs.All[log].Kept.Read(ctx, eventlog.Query{After: after, Wanted: func(event *model.KeptEvent) bool { return !lifecycle.IsTransition(event.Name) }})
 	if err != nil {
 		return false, true, err
 	}

@@ -20,7 +20,7 @@ import (
 	"banyan/server/internal/alerting/maintenance"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/federation/fleet/sitetrial"
 	recorder "banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/query"
@@ -33,7 +33,7 @@ import (
 type Config struct {
 	controller.Env
 	Router  *router.Router
-	Logs    *eventlog.Logs
+	Logs    *eventrecorder.Logs
 	History *recorder.History
 	Query   *query.Engine
 	Checks  *checks.Service

@@ -10,7 +10,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/core/subjects"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // eventOf returns a transition as the event log stores it, with what decides who may see it.
@@ -112,7 +112,7 @@ func (s *Service) Note(ctx context.Context, of model.ContextID, notes ...Note) e
 			}
 			events[i] = e
 		}
-		if _, err := s.Logs.All[model.LogEvent].Append(ctx, store.Recording{Events: events}); err != nil {
+		if _, err := s.Logs.All[model.LogEvent].Append(ctx, eventlog.Recording{Events: events}); err != nil {
 			return err
 		}
 	}

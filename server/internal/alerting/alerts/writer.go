@@ -12,6 +12,7 @@ import (
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/core/controller"
 	"banyan/store"
+	"banyan/store/eventlog"
 	"banyan/tree"
 )
 
@@ -243,7 +244,7 @@ func (e *engine) log(ctx context.Context, journal []transition, position logPosi
 			reached.Serial = journal[n-1].Serial
 		}
 		encoded, _ := json.Marshal(reached) // numbers always encode
-		_, err := e.Logs.All[model.LogEvent].Append(ctx, store.Recording{Events: events, MarkOf: system.ID, Mark: encoded})
+		_, err := e.Logs.All[model.LogEvent].Append(ctx, eventlog.Recording{Events: events, MarkOf: system.ID, Mark: encoded})
 		if err != nil && len(journal) <= maxJournal && model.KindOf(err) != model.KindInvalid {
 			return err
 		}

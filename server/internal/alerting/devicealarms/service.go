@@ -15,7 +15,7 @@ import (
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/collection/devicehub"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/tree"
 )
 
@@ -27,7 +27,7 @@ type Config struct {
 	controller.Env
 	Alerts  *alerts.Service
 	Devices *devicehub.Hub
-	Logs    *eventlog.Logs
+	Logs    *eventrecorder.Logs
 }
 
 // Service is the module.

@@ -20,6 +20,7 @@ import (
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/subjects"
 	"banyan/store"
+	"banyan/store/mirror"
 	"banyan/tree"
 
 	"github.com/hashicorp/go-hclog"
@@ -42,7 +43,7 @@ type Hub struct {
 	log      hclog.Logger
 	router   *router.Router
 	profiles *profiles.Registry
-	values   *store.Checkpoint
+	values   *mirror.Checkpoint
 
 	options     devices.Config // of Manager
 	profilesIn  func(controller.View) *profiles.Registry
@@ -86,7 +87,7 @@ type Config struct {
 	// ReadHistory is for the forecasts of disks. If it is nil, there are none.
 	ReadHistory disks.Reader
 	// Values is notified of the values that are confirmed to their writers.
-	Values *store.Checkpoint
+	Values *mirror.Checkpoint
 	// ProfilesIn returns the profiles as a batch would leave them, and DriversWith makes the drivers
 	// for those. If DriversWith is nil, devices are checked against Profiles.
 	ProfilesIn  func(controller.View) *profiles.Registry

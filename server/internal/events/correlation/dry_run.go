@@ -9,7 +9,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
-	"banyan/store"
+	"banyan/store/eventlog"
 	"banyan/tree"
 )
 
@@ -56,8 +56,8 @@ func (n *Correlation) dryRunSettings(args controller.Arguments, schema *model.Sc
 }
 
 // TriedOn returns the search that selects the events for a dry run.
-func (n *Correlation) TriedOn(args controller.Arguments) store.EventSearch {
-	q := store.EventSearch{From: model.TimeOf(n.Now().Add(-24 * time.Hour)), Until: n.Logs.All[model.LogEvent].UntilNow()}
+func (n *Correlation) TriedOn(args controller.Arguments) eventlog.Search {
+	q := eventlog.Search{From: model.TimeOf(n.Now().Add(-24 * time.Hour)), Until: n.Logs.All[model.LogEvent].UntilNow()}
 	if since := args["since"]; !since.IsNone() {
 		q.From = since.Time()
 	}
@@ -74,7 +74,7 @@ type dryRunProgress struct {
 }
 
 // TryOn passes stored events to observe, until they run out or the deadline is near.
-func (n *Correlation) TryOn(ctx context.Context, q store.EventSearch, observe func(*condition.Subject)) (progress dryRunProgress, err error) {
+func (n *Correlation) TryOn(ctx context.Context, q eventlog.Search, observe func(*condition.Subject)) (progress dryRunProgress, err error) {
 	readCtx := ctx
 	if deadline, limited := ctx.Deadline(); limited { // leave time to return the results
 		var stop context.CancelFunc

@@ -8,7 +8,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/events/search"
 	"banyan/tree"
 )
@@ -24,7 +24,7 @@ type Correlation struct {
 type Config struct {
 	controller.Env
 	Router   *router.Router
-	Logs     *eventlog.Logs
+	Logs     *eventrecorder.Logs
 	Searcher *search.Searcher
 	Coverage Coverage
 }
@@ -55,7 +55,7 @@ func (n *Correlation) NewRuleRunner() *RuleRunner {
 		Engine: rules.Engine{Clock: func() time.Duration { return time.Since(began) }},
 		logs:   cfg.Logs.All, tree: cfg.Tree, node: cfg.ID, File: cfg.Dir + "/rules.state", Now: cfg.Now, log: cfg.Log.Named("rules"),
 		wake: make(chan struct{}, 1), reviewDone: make(chan lateReview, 1),
-		absent: cfg.Coverage.Absent, awaited: eventlog.NewAwaited(cfg.Env), Away: rules.Away{Until: model.TimeOf(cfg.Started)},
+		absent: cfg.Coverage.Absent, awaited: eventrecorder.NewAwaited(cfg.Env), Away: rules.Away{Until: model.TimeOf(cfg.Started)},
 	}
 }
 

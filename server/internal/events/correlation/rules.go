@@ -11,8 +11,9 @@ import (
 	"banyan/events/rules"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/store"
+	"banyan/store/eventlog"
 	"banyan/tree"
 
 	"github.com/hashicorp/go-hclog"
@@ -24,7 +25,7 @@ import (
 // state is saved periodically. After a start, the log is replayed from the last save, and findings
 // that are already stored are skipped. This works because findings depend only on the log.
 type RuleRunner struct {
-	logs [model.Logs]*eventlog.Log
+	logs [model.Logs]*eventrecorder.Log
 	tree *tree.Tree
 	node model.NodeID
 	File string // where the rules' state is saved
@@ -41,7 +42,7 @@ type RuleRunner struct {
 	Rules           map[model.ContextID]*ruleState
 	active          int // number of active rules
 	paths           pathCache
-	awaited         *eventlog.Awaited
+	awaited         *eventrecorder.Awaited
 	cursor          model.EventKey            // the last event processed
 	stored          storedFindings            // findings stored before the start
 	Away            rules.Away                // the node's last downtime
@@ -162,7 +163,7 @@ func (r *RuleRunner) ReadOn(ctx context.Context) (more bool, err error) {
 	r.paths = newPathCache(r.tree)
 	for began := time.Now(); ; {
 		now := r.logs[model.LogEvent].Arriving.Settled(r.Now)
-		page, err := r.logs[model.LogEvent].Kept.Read(ctx, store.EventQuery{After: r.cursor})
+		page, err := r.logs[model.LogEvent].Kept.Read(ctx, eventlog.Query{After: r.cursor})
 		if err != nil {
 			return false, err
 		}

@@ -11,9 +11,9 @@ import (
 	"banyan/events/rules"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/events/search"
-	"banyan/store"
+	"banyan/store/eventlog"
 	"banyan/tree"
 )
 
@@ -53,8 +53,8 @@ func (n *Correlation) listCauses(ctx context.Context, at *tree.Context, args con
 	if limit == 0 {
 		limit = defaultBehindLimit
 	}
-	if limit < 1 || limit > eventlog.MostRead {
-		return nil, model.Errorf(model.KindInvalid, "a limit of %d: 1 to %d are allowed", limit, eventlog.MostRead)
+	if limit < 1 || limit > eventrecorder.MostRead {
+		return nil, model.Errorf(model.KindInvalid, "a limit of %d: 1 to %d are allowed", limit, eventrecorder.MostRead)
 	}
 	rule, to, err := RuleOf(at.ID, at.SettingNamed)
 	if err != nil {
@@ -96,10 +96,10 @@ func (n *Correlation) listCauses(ctx context.Context, at *tree.Context, args con
 
 // behindQuery returns a query for a finding's events, limited to the range of keys in which they
 // can be. in is the log that holds the finding.
-func behindQuery(log *store.EventLog, f *search.Filter, finding *model.KeptEvent, in model.Log,
+func behindQuery(log *eventlog.Log, f *search.Filter, finding *model.KeptEvent, in model.Log,
 	wanted func(*model.KeptEvent) bool, belongs func(*condition.Subject) bool,
-) store.EventQuery {
-	q := store.EventQuery{Bytes: maxBehindBytes, Wanted: wanted, Where: func(e *model.KeptEvent) bool {
+) eventlog.Query {
+	q := eventlog.Query{Bytes: maxBehindBytes, Wanted: wanted, Where: func(e *model.KeptEvent) bool {
 		return belongs(&condition.Subject{KeptEvent: e, Path: f.PathOf(e)})
 	}}
 	var until model.Time
@@ -147,7 +147,7 @@ func (n *Correlation) loadFinding(ctx context.Context, in model.Log, rule model.
 // latestReport returns the latest report of a finding: its closing event or its correction, if there
 // is one, and otherwise the finding itself.
 func (n *Correlation) latestReport(ctx context.Context, in model.Log, finding *model.KeptEvent) (*model.KeptEvent, error) {
-	page, err := n.Logs.All[in].Kept.Read(ctx, store.EventQuery{
+	page, err := n.Logs.All[in].Kept.Read(ctx, eventlog.Query{
 		After: finding.Key, Least: finding.Severity, Newest: true, Limit: 1, Wanted: func(e *model.KeptEvent) bool {
 			if e.Name != rules.EventEnded || e.Context != finding.Context {
 				return false

@@ -7,8 +7,8 @@ import (
 
 	"banyan/events/rules"
 	"banyan/model"
-	"banyan/server/internal/events/eventlog"
-	"banyan/store"
+	"banyan/server/internal/events/eventrecorder"
+	"banyan/store/eventlog"
 )
 
 const (
@@ -77,14 +77,14 @@ func (r *RuleRunner) flush(ctx context.Context) error {
 
 // recordAll stores findings in batches that the log can accept. After an error it returns those
 // that were not stored.
-func recordAll(ctx context.Context, e *eventlog.Log, found []model.Event) (left []model.Event, err error) {
+func recordAll(ctx context.Context, e *eventrecorder.Log, found []model.Event) (left []model.Event, err error) {
 	for len(found) > 0 {
 		count, size := 0, 0
 		for count < len(found) && count < maxFindingsPerWrite && size < maxFindingBytesPerWrite {
 			size += found[count].Size()
 			count++
 		}
-		if _, err := e.Store(ctx, store.Recording{Events: found[:count]}); err != nil {
+		if _, err := e.Store(ctx, eventlog.Recording{Events: found[:count]}); err != nil {
 			return found, err
 		}
 		found = found[count:]

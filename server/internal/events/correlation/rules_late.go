@@ -9,8 +9,8 @@ import (
 	"banyan/condition"
 	"banyan/events/rules"
 	"banyan/model"
-	"banyan/server/internal/events/eventlog"
-	"banyan/store"
+	"banyan/server/internal/events/eventrecorder"
+	"banyan/store/eventlog"
 )
 
 // Values of the setting late: how a rule treats late events, for example after an outage.
@@ -127,14 +127,14 @@ func (r *RuleRunner) runReview(ctx context.Context, p *lateReview) error {
 
 // RulePast implements rules.Past on this node's logs.
 type RulePast struct {
-	events, Findings *store.EventLog
+	events, Findings *eventlog.Log
 	Rule             *rules.Rule
 	paths            pathCache
 }
 
 // Events reads the events in a time range, in commit order.
 func (p *RulePast) Events(ctx context.Context, from, until model.Time, each func(*condition.Subject) bool) error {
-	q := store.EventSearch{From: from, Until: until}
+	q := eventlog.Search{From: from, Until: until}
 	for {
 		found, err := p.events.Search(ctx, q)
 		if err != nil {
@@ -154,8 +154,8 @@ func (p *RulePast) Events(ctx context.Context, from, until model.Time, each func
 
 // Told reads the rule's findings since from, page by page.
 func (p *RulePast) Told(ctx context.Context, from model.Time, each func(*model.KeptEvent) bool) error {
-	q := store.EventQuery{
-		After: model.EventKeyAt(from) - 1, Least: p.Rule.Severity, Bytes: eventlog.MostFetched, Wanted: func(e *model.KeptEvent) bool { return e.Context == p.Rule.ID },
+	q := eventlog.Query{
+		After: model.EventKeyAt(from) - 1, Least: p.Rule.Severity, Bytes: eventrecorder.MostFetched, Wanted: func(e *model.KeptEvent) bool { return e.Context == p.Rule.ID },
 	}
 	for {
 		stored, err := p.Findings.Read(ctx, q)

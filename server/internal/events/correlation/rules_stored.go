@@ -8,7 +8,7 @@ import (
 
 	"banyan/events/rules"
 	"banyan/model"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // storedFindings holds the findings stored after a position in the logs, which a replay will produce
@@ -63,7 +63,7 @@ func (r *RuleRunner) findingsSince(ctx context.Context, at model.EventKey) (stor
 				after = 0
 			}
 		}
-		q := store.EventQuery{After: after, Wanted: func(e *model.KeptEvent) bool {
+		q := eventlog.Query{After: after, Wanted: func(e *model.KeptEvent) bool {
 			if number := NumberOf(&e.Event); r.Rules[e.Context] != nil && number > 0 {
 				stored.last[e.Context] = max(stored.last[e.Context], number)
 				stored.hashes[hashOf(&e.Event)] = true
@@ -85,7 +85,7 @@ func (r *RuleRunner) lastNumbers(ctx context.Context, last map[model.ContextID]u
 	}
 	for _, log := range r.logs {
 		// Read newest first: damage ends the scan, and the highest numbers are among the newest.
-		_, err := log.Kept.Read(ctx, store.EventQuery{Newest: true, Wanted: func(e *model.KeptEvent) bool {
+		_, err := log.Kept.Read(ctx, eventlog.Query{Newest: true, Wanted: func(e *model.KeptEvent) bool {
 			if r.Rules[e.Context] != nil {
 				last[e.Context] = max(last[e.Context], NumberOf(&e.Event))
 			}

@@ -16,8 +16,8 @@ import (
 	"banyan/internal/backoff"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/events/eventlog"
-	"banyan/store"
+	"banyan/server/internal/events/eventrecorder"
+	"banyan/store/eventlog"
 	"banyan/tree"
 )
 
@@ -38,14 +38,14 @@ var heartbeatID = model.ContextID{Epoch: model.Epoch{Ordinal: 1}, Number: 1}
 
 type service struct {
 	env     controller.Env
-	log     *eventlog.Log
+	log     *eventrecorder.Log
 	changed atomic.Bool // contexts have changed since listening was set
 
 	listening bool
 }
 
 // Module registers the task with a node. log is the event log.
-func Module(env controller.Env, log *eventlog.Log) controller.Module {
+func Module(env controller.Env, log *eventrecorder.Log) controller.Module {
 	s := &service{env: env, log: log}
 	return controller.Module{
 		Name:    "outage",
@@ -72,7 +72,7 @@ func (s *service) run(ctx context.Context) error {
 			if s.listening {
 				mark = binary.BigEndian.AppendUint64(nil, uint64(model.TimeOf(s.env.Now())))
 			}
-			s.record(ctx, store.Recording{MarkOf: heartbeatID, Mark: mark})
+			s.record(ctx, eventlog.Recording{MarkOf: heartbeatID, Mark: mark})
 			marked = s.listening
 		}
 		if s.env.Cluster == nil {
@@ -108,7 +108,7 @@ func (s *service) markGaps(ctx context.Context, since model.Time) {
 			return true
 		})
 		if len(gaps) > 0 {
-			s.record(ctx, store.Recording{Events: gaps})
+			s.record(ctx, eventlog.Recording{Events: gaps})
 		}
 	}
 }
@@ -129,7 +129,7 @@ func (s *service) gap(c *tree.Context, since model.Time) model.Event {
 
 // record tries until it succeeds or ctx ends. Processors cannot drop a gap, and it may use the
 // disk's reserve.
-func (s *service) record(ctx context.Context, r store.Recording) {
+func (s *service) record(ctx context.Context, r eventlog.Recording) {
 	for failures := 1; ; failures++ {
 		_, err := s.log.Append(ctx, r)
 		if err == nil || !(backoff.Policy{First: time.Second, Max: time.Minute}).Wait(ctx, failures) {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"banyan/model"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // maxClasses limits the groups counted separately, so that an answer fits in one message.
@@ -86,9 +86,9 @@ func (c *Census) Run(ctx context.Context, timeout time.Duration) countAnswer {
 	for i, m := range mounts {
 		work.Go(func() { parts[i] = m.count(askCtx, c) })
 	}
-	own := c.Here(askCtx, store.EventScan{Alike: true, Numbers: func(source model.EventSource) uint64 {
+	own := c.Here(askCtx, eventlog.Scan{Alike: true, Numbers: func(source model.EventSource) uint64 {
 		if source.Origin == self {
-			return store.AllNumbers
+			return eventlog.AllNumbers
 		}
 		return 0
 	}})
@@ -112,9 +112,9 @@ func (c *Census) Run(ctx context.Context, timeout time.Duration) countAnswer {
 }
 
 // Here counts the events in this node's log that match both the query and q.
-func (c *Census) Here(ctx context.Context, q store.EventScan) (p CountedPart) {
+func (c *Census) Here(ctx context.Context, q eventlog.Scan) (p CountedPart) {
 	sight, left := c.Sight(c.Below), q.Wanted
-	q.EventSearch, q.Period = c.EventSearch, c.Every
+	q.Search, q.Period = c.Search, c.Every
 	q.Alike = q.Alike && c.Of == "" && !strings.HasPrefix(c.By, fieldPrefix)
 	q.Pushdown = pushdown(c.Source, c.Name, c.Condition, c.Blind)
 	q.Wanted = func(e *model.KeptEvent) bool { return (left == nil || left(e)) && sight.Wanted(e) }

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"banyan/model"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // leftover selects the local copies that no queried node has counted. A node that answered over a
@@ -81,7 +81,7 @@ func (l *leftover) Count(ctx context.Context, all *Tally) (scanned bool, err err
 		if !inBulk && !slices.ContainsFunc(slices.Collect(maps.Values(l.shares)), func(s Share) bool { return s.rule == byEvent }) {
 			break
 		}
-		p := l.Here(ctx, store.EventScan{Alike: inBulk, EventSearch: store.EventSearch{Wanted: l.isLeft}, Numbers: func(of model.EventSource) uint64 {
+		p := l.Here(ctx, eventlog.Scan{Alike: inBulk, Search: eventlog.Search{Wanted: l.isLeft}, Numbers: func(of model.EventSource) uint64 {
 			if s := l.ShareOf(of); (s.rule != byEvent) == inBulk {
 				return s.Below
 			}
@@ -104,7 +104,7 @@ func (l *leftover) ShareOf(source model.EventSource) Share {
 	if s, known := l.shares[source]; known || source.Origin == l.Node.ID {
 		return s
 	}
-	lowest := uint64(store.AllNumbers)
+	lowest := uint64(eventlog.AllNumbers)
 	highest := uint64(0)
 	counted := false
 	differs := false
@@ -118,7 +118,7 @@ func (l *leftover) ShareOf(source model.EventSource) Share {
 			differs = true
 		}
 	}
-	s := Share{Below: store.AllNumbers, rule: byEvent}
+	s := Share{Below: eventlog.AllNumbers, rule: byEvent}
 	switch {
 	case !counted:
 		s.rule = allLeft

@@ -8,7 +8,7 @@ import (
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 )
 
 // count asks the node behind the mount to count, with a shorter timeout than ours. It keeps only
@@ -57,7 +57,7 @@ func (m *Mount) count(ctx context.Context, c *Census) (p CountedPart) {
 func (m *Mount) recount(ctx context.Context, c *Census) (map[model.EventClass]uint64, error) {
 	var counted Tally
 	for after := (model.EventPlace{}); ; {
-		page := m.Ask(ctx, after, eventlog.MostRead)
+		page := m.Ask(ctx, after, eventrecorder.MostRead)
 		if page.Err != nil {
 			return nil, page.Err
 		}

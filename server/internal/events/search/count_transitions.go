@@ -7,7 +7,7 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/core/subjects"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // A transition is visible if its alert is, but a count does not say which alert it belongs to. Unless
@@ -52,7 +52,7 @@ func (c *Census) maySeeAlerts(id model.ContextID) bool {
 
 // scan scans this node's log in bulk. If it meets partly visible events, a second scan reads those
 // one by one.
-func (c *Census) scan(ctx context.Context, q store.EventScan, sight EventSight, do func(*model.KeptEvent, uint64)) error {
+func (c *Census) scan(ctx context.Context, q eventlog.Scan, sight EventSight, do func(*model.KeptEvent, uint64)) error {
 	if !q.Alike {
 		return c.Log.Kept.Scan(ctx, q, do)
 	}

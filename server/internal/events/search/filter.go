@@ -11,8 +11,8 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/subjects"
-	"banyan/server/internal/events/eventlog"
-	"banyan/store"
+	"banyan/server/internal/events/eventrecorder"
+	"banyan/store/eventlog"
 )
 
 // Filter selects the events that a user asks for and may see.
@@ -22,7 +22,7 @@ type Filter struct {
 	Least        model.Severity
 	Below        model.Path
 	Source, Name string
-	Words        store.Words
+	Words        eventlog.Words
 	Where        *condition.Condition // nil for none
 	Blind        bool                 // hide the targets of references from the condition
 	Seen         map[model.ContextID]Places
@@ -51,7 +51,7 @@ func ParseFilter(q *apiv1.EventFilter) (f *Filter, err error) {
 	if f.Where, err = condition.Optional(q.GetWhere()); err != nil {
 		return nil, err
 	}
-	f.Words, err = store.ParseWords(q.GetText())
+	f.Words, err = eventlog.ParseWords(q.GetText())
 	if q.GetAnywhere() {
 		f.Words = f.Words.Anywhere()
 	}
@@ -87,8 +87,8 @@ func (f *Filter) Holds(e *model.KeptEvent) bool {
 }
 
 // Query returns the log query for this filter.
-func (f *Filter) Query() store.EventQuery {
-	q := store.EventQuery{Least: f.Least, Words: f.Words, Wanted: f.Wanted, Bytes: eventlog.MostFetched}
+func (f *Filter) Query() eventlog.Query {
+	q := eventlog.Query{Least: f.Least, Words: f.Words, Wanted: f.Wanted, Bytes: eventrecorder.MostFetched}
 	q.Pushdown = pushdown(f.Source, f.Name, f.Where, f.Blind)
 	if f.Where != nil {
 		q.Where = f.Holds
@@ -113,7 +113,7 @@ func (f *Filter) pathsOf(e *model.KeptEvent) (found []string) {
 	if len(places.all) == 0 || !byEvent {
 		return places.visible
 	}
-	if overLink && e.Name == eventlog.EventAct {
+	if overLink && e.Name == eventrecorder.EventAct {
 		return nil // user actions are not shown to other nodes
 	}
 	for _, path := range places.all {

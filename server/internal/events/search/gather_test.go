@@ -9,8 +9,8 @@ import (
 
 	"banyan/model"
 	"banyan/proto/linkv1"
-	"banyan/server/internal/events/eventlog"
-	"banyan/store"
+	"banyan/server/internal/events/eventrecorder"
+	"banyan/store/eventlog"
 )
 
 // TestPageEndsWhenItIsFull checks that no node is asked for more than fits in one response.
@@ -28,9 +28,9 @@ func TestPageEndsWhenItIsFull(t *testing.T) {
 		a.through = after
 		return a
 	}
-	s := &Query{EventSearch: store.EventSearch{Limit: eventlog.MostRead}}
+	s := &Query{Search: eventlog.Search{Limit: eventrecorder.MostRead}}
 	found, through := s.gather(t.Context(), []*branch{{ask: big}})
-	if asked != 1 || len(found) != eventlog.MostFetched/200_000 || through != found[len(found)-1].Place() {
+	if asked != 1 || len(found) != eventrecorder.MostFetched/200_000 || through != found[len(found)-1].Place() {
 		t.Errorf("after %d questions there are %d events, and more behind %v", asked, len(found), through)
 	}
 }
@@ -50,7 +50,7 @@ func TestPageEndsWhereSomebodyFallsSilent(t *testing.T) {
 		silent = true
 		return a
 	}
-	s := &Query{EventSearch: store.EventSearch{Limit: 10}}
+	s := &Query{Search: eventlog.Search{Limit: 10}}
 	found, through := s.gather(t.Context(), []*branch{{ask: north}})
 	if len(found) != 1 || through != found[0].Place() {
 		t.Errorf("%d events are told, and more behind %v", len(found), through)
@@ -71,7 +71,7 @@ func TestSearchEndsExactly(t *testing.T) {
 		quick := &branch{ask: func(context.Context, model.EventPlace, int) branchAnswer {
 			return branchAnswer{Events: []model.KeptEvent{{Committed: 1}}}
 		}}
-		s, began := &Query{EventSearch: store.EventSearch{Limit: 10}}, time.Now()
+		s, began := &Query{Search: eventlog.Search{Limit: 10}}, time.Now()
 		found, _ := s.gather(ctx, []*branch{silent, quick})
 		if took := time.Since(began); took != within || len(found) != 1 || silent.outcome != linkv1.SearchOutcome_SEARCH_OUTCOME_TIMEOUT {
 			t.Errorf("%d events after %s, and %s", len(found), took, silent.outcome)

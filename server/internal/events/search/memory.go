@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"banyan/internal/memlimit"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 )
 
 // Limits on the bytes of events that searches hold in memory.
@@ -56,7 +56,7 @@ func (r *memoryBudget) share(nodes int) int {
 	if r.consumer != nil {
 		all = MostGatheredForConsumer / 2 // the rest is for local events and per-event overhead
 	}
-	return min(max(all/max(nodes, 1), minShare), eventlog.MostFetched)
+	return min(max(all/max(nodes, 1), minShare), eventrecorder.MostFetched)
 }
 
 // truncate charges an answer's events to the budget, and truncates the answer where they stop

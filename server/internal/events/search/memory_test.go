@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"banyan/model"
-	"banyan/server/internal/events/eventlog"
-	"banyan/store"
+	"banyan/server/internal/events/eventrecorder"
+	"banyan/store/eventlog"
 )
 
 // tellsFrom answers with events that were committed at these instants.
@@ -55,12 +55,12 @@ func TestManyAreAskedForLittle(t *testing.T) {
 			return tells(ctx, after, most)
 		}})
 	}
-	s := &Query{EventSearch: store.EventSearch{Limit: limit}}
+	s := &Query{Search: eventlog.Search{Limit: limit}}
 	found, through := s.gather(t.Context(), branches)
 	if len(found) != limit || found[limit-1].Committed != limit || through != found[limit-1].Place() {
 		t.Errorf("%d events are found, and more behind %v", len(found), through)
 	}
-	if asked > nodes*minAsked+eventlog.MostRead || again == 0 || again > 2 {
+	if asked > nodes*minAsked+eventrecorder.MostRead || again == 0 || again > 2 {
 		t.Errorf("nodes are asked for %d events, and %d times again", asked, again)
 	}
 }
@@ -71,7 +71,7 @@ func TestSearchesShareTheirRoom(t *testing.T) {
 	var held atomic.Int64
 	held.Store(maxGathered)
 	var all []model.Time
-	s := &Query{EventSearch: store.EventSearch{Limit: 100}}
+	s := &Query{Search: eventlog.Search{Limit: 100}}
 	for pages := 0; pages == 0 || !s.After.IsZero(); pages++ {
 		if pages > 10 {
 			t.Fatal("pages do not end")
@@ -97,7 +97,7 @@ func TestSearchesShareTheirRoom(t *testing.T) {
 func TestSharesFitTheirRoom(t *testing.T) {
 	for _, nodes := range []int{1, 8, 100} {
 		room := &memoryBudget{all: new(atomic.Int64), consumer: new(atomic.Int64)}
-		if share := room.share(nodes); !room.add(int64(eventlog.MostFetched + nodes*share)) {
+		if share := room.share(nodes); !room.add(int64(eventrecorder.MostFetched + nodes*share)) {
 			t.Errorf("%d nodes may answer with %d bytes each, for which there is no room", nodes, share)
 		}
 	}

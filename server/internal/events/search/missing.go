@@ -21,7 +21,7 @@ const searchDamaged = linkv1.SearchOutcome_SEARCH_OUTCOME_DAMAGED
 
 // withLosses corrects the outcome of a search of this node's log, if lost files may have matched.
 func (s *Query) withLosses(here linkv1.SearchOutcome) linkv1.SearchOutcome {
-	if here == SearchAnswered && s.Log.Kept.Incomplete(&s.EventSearch) {
+	if here == SearchAnswered && s.Log.Kept.Incomplete(&s.Search) {
 		return searchDamaged
 	}
 	return here

@@ -10,7 +10,7 @@ import (
 	"banyan/proto"
 	"banyan/proto/linkv1"
 	"banyan/server/internal/core/auth"
-	"banyan/store"
+	"banyan/store/eventlog"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -36,7 +36,7 @@ func TestWhySomebodyIsMissing(t *testing.T) {
 func TestPageTellsOfNothingHidden(t *testing.T) {
 	hidden := model.EventPlace{Committed: 1_760_000_000_123_456_000, EventSource: model.EventSource{Origin: model.NodeID{7}}, Number: 9}
 	for _, newest := range []bool{false, true} {
-		s := &Query{EventSearch: store.EventSearch{Newest: newest}}
+		s := &Query{Search: eventlog.Search{Newest: newest}}
 		next := s.cursor(nil, hidden)
 		if !next.Origin.IsZero() || next.Number != 0 || !s.Before(next, hidden) || max(next.Committed-hidden.Committed, hidden.Committed-next.Committed) > model.Time(time.Millisecond) {
 			t.Errorf("newest first %v: %v", newest, next)

@@ -6,14 +6,14 @@ import (
 	"time"
 
 	"banyan/model"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 )
 
 // pageSize returns the page size: the requested limit, or fewer if they would not fit in one
 // response.
 func (s *Query) pageSize(all []model.KeptEvent) int {
 	size := 0
-	maxBytes := cmp.Or(s.Most, eventlog.MostFetched)
+	maxBytes := cmp.Or(s.Most, eventrecorder.MostFetched)
 	for i := range all[:min(len(all), s.Limit)] {
 		size += all[i].Size()
 		if size > maxBytes && i > 0 {

@@ -6,13 +6,13 @@ import (
 	"banyan/condition"
 	"banyan/model"
 	"banyan/server/internal/core/router"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // pushdown returns the filters that the store can apply to its columns, without knowing the caller.
 // If blind is set, the condition does not see what fields refer to.
-func pushdown(source, name string, where *condition.Condition, blind bool) store.Pushdown {
-	p := store.Pushdown{Source: source, Name: name, Contains: where.Substrings()}
+func pushdown(source, name string, where *condition.Condition, blind bool) eventlog.Pushdown {
+	p := eventlog.Pushdown{Source: source, Name: name, Contains: where.Substrings()}
 	if where == nil || where.NamesPath() { // paths differ from caller to caller, so such a condition is not pushed down
 		return p
 	}

@@ -5,7 +5,7 @@ import (
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // Take parses the fields of a peer's request into the query. root is the export's root.
@@ -13,7 +13,7 @@ func (s *Query) Take(q *linkv1.SearchRequest, root model.Path) (err error) {
 	if s.Asked, err = askedNodes(q.GetAsked()); err != nil {
 		return err
 	}
-	if s.Words, err = store.ParseWords(q.GetText()); err != nil {
+	if s.Words, err = eventlog.ParseWords(q.GetText()); err != nil {
 		return err
 	}
 	if q.GetAnywhere() {

@@ -10,8 +10,8 @@ import (
 	"banyan/condition"
 	"banyan/model"
 	"banyan/proto/linkv1"
-	"banyan/server/internal/events/eventlog"
-	"banyan/store"
+	"banyan/server/internal/events/eventrecorder"
+	"banyan/store/eventlog"
 	"banyan/tree"
 )
 
@@ -36,10 +36,10 @@ const (
 // it cannot reach. Duplicates are removed. The result therefore has everything that reachable nodes
 // store and export, and names the nodes that did not answer.
 type Query struct {
-	store.EventSearch // the query for each log, without Wanted and Where
+	eventlog.Search // the query for each log, without Wanted and Where
 
 	Node         *Searcher
-	Log          *eventlog.Log
+	Log          *eventrecorder.Log
 	Below        model.Path // only contexts at and below this path
 	Called       model.Path // the original caller's path for Below
 	Source, Name string
@@ -50,7 +50,7 @@ type Query struct {
 	Principal    *linkv1.Principal // the caller, as sent to other nodes
 	Reading      Turns             // acquired before reading the log
 	Gathered     *atomic.Int64     // bytes held by all searches of its consumer; nil for a local user
-	Most         int               // response size limit; 0 for eventlog.MostFetched
+	Most         int               // response size limit; 0 for eventrecorder.MostFetched
 	share        int               // response size limit for each node asked
 
 	// Decider and Who tell on which mounts the caller is restricted. If Decider is nil, on none.
@@ -121,7 +121,7 @@ func (s *Query) Run(ctx context.Context, timeout time.Duration) searchAnswer {
 func (s *Query) localBranch() askBranch {
 	sight := s.Sight(s.Below)
 	return func(ctx context.Context, after model.EventPlace, limit int) branchAnswer {
-		q := s.EventSearch
+		q := s.Search
 		q.After = after
 		q.Limit = limit
 		q.Wanted = sight.Wanted
@@ -234,10 +234,10 @@ func (b *branch) hasNewlyMissing(now map[model.NodeID]linkv1.SearchOutcome) bool
 // happens when their events are hidden from the caller.
 func (s *Query) gather(ctx context.Context, branches []*branch) (found []model.KeptEvent, through model.EventPlace) {
 	pending := branches
-	for limit := max(minAsked, 4*s.Limit/len(branches)); ; limit = min(8*limit, eventlog.MostRead) {
+	for limit := max(minAsked, 4*s.Limit/len(branches)); ; limit = min(8*limit, eventrecorder.MostRead) {
 		var asking sync.WaitGroup
 		for _, b := range pending {
-			count := min(limit, eventlog.MostRead)
+			count := min(limit, eventrecorder.MostRead)
 			if b.through.IsZero() && (b == branches[0] || count > s.Limit) {
 				count = s.Limit // the local log is queried only once
 			}

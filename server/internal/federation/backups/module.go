@@ -11,7 +11,7 @@ import (
 	"banyan/pki"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 )
 
 // Config holds the module's dependencies.
@@ -20,7 +20,7 @@ type Config struct {
 	File      []byte // the text of the configuration file
 	Authority *pki.Authority
 	Policies  *auth.Policies
-	Logs      *eventlog.Logs
+	Logs      *eventrecorder.Logs
 	// History and VerifyHistory are as in backup.Source. HistoryScheduled says whether backup_dir gets history.
 	History          func(ctx context.Context, file string) error
 	VerifyHistory    func(ctx context.Context, file string) (problem string, err error)

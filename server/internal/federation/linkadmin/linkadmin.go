@@ -9,7 +9,7 @@ import (
 	"banyan/peering"
 	"banyan/proto/linkv1"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/events/search"
 	"banyan/server/internal/federation/backups"
 	"banyan/server/internal/federation/enrolment"
@@ -49,7 +49,7 @@ var _ Peers = (*Federation)(nil)
 // Config holds the dependencies of a Federation.
 type Config struct {
 	Links    links.Config
-	Logs     *eventlog.Logs
+	Logs     *eventrecorder.Logs
 	Searcher *search.Searcher
 	Backups  *backups.Backups
 	// History answers the requests of consumers for past values.

@@ -10,7 +10,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/events/search"
-	"banyan/store"
+	"banyan/store/mirror"
 	"banyan/tree"
 )
 
@@ -21,7 +21,7 @@ type Peers interface {
 	AddKinds(kinds controller.Kinds) error
 	// Mounts returns the mirrors to load, found among the local contexts before the tree exists. It
 	// is called once, before anything else.
-	Mounts(own []tree.Put) []store.Mount
+	Mounts(own []tree.Put) []mirror.Mount
 	// Grants returns the rights that this node currently grants, by link. Code that changes the
 	// result must call policies.Changed.
 	Grants() map[string]*access.Grant

@@ -13,7 +13,7 @@ import (
 	"banyan/pki"
 	"banyan/proto/linkv1"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/tree"
 
 	pb "google.golang.org/protobuf/proto"
@@ -366,7 +366,7 @@ func (l *Links) CheckEnrol(path model.Path) (refused error) {
 			why = "accepts no new nodes from behind this one after " + p.Until.String()
 		case !p.Hangs(p.at):
 			why = "accepts other nodes only at certain paths, and not at " + path.String()
-		case p.Nodes < peering.Unlimited && len(eventlog.NodesBelow(l.Tree)) >= p.Nodes:
+		case p.Nodes < peering.Unlimited && len(eventrecorder.NodesBelow(l.Tree)) >= p.Nodes:
 			why = "accepts at most " + strconv.Itoa(p.Nodes) + " nodes from behind this one, and that limit has been reached"
 		default:
 			return nil

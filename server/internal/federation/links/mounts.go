@@ -14,6 +14,7 @@ import (
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/events/search"
 	"banyan/store"
+	"banyan/store/mirror"
 	"banyan/tree"
 )
 
@@ -24,7 +25,7 @@ type Mount struct {
 	peer   model.NodeID
 	mirror *peering.Mirror
 	Owners search.Owners // nodes whose contexts it mirrors
-	store  *store.Mirror
+	store  *mirror.Mirror
 	cancel context.CancelFunc
 	done   chan struct{}
 
@@ -50,11 +51,11 @@ func (m *Mount) Notice() peering.Notice { return m.mirror.Notice() }
 func (m *Mount) Mute() []peering.MuteNode { return m.mirror.Mute() }
 
 // File returns the stored mirror.
-func (m *Mount) File() *store.Mirror { return m.store }
+func (m *Mount) File() *mirror.Mirror { return m.store }
 
 // Mounts returns the mirrors to load at start-up.
-func (l *Links) Mounts(puts []tree.Put) []store.Mount {
-	var mounts []store.Mount
+func (l *Links) Mounts(puts []tree.Put) []mirror.Mount {
+	var mounts []mirror.Mount
 	for i := range puts {
 		put := &puts[i]
 		if put.Schema.Kind != controller.KindMount {
@@ -65,7 +66,7 @@ func (l *Links) Mounts(puts []tree.Put) []store.Mount {
 		if err != nil {
 			continue
 		}
-		mounts = append(mounts, store.Mount{ID: put.ID, Path: path, Each: func(row *store.MirrorRow, count int) {
+		mounts = append(mounts, mirror.Mount{ID: put.ID, Path: path, Each: func(row *mirror.Row, count int) {
 			if l.loadedRows[put.ID] == nil {
 				l.loadedRows[put.ID] = make([]peering.Row, 0, count)
 			}
@@ -80,14 +81,14 @@ func (l *Links) Mounts(puts []tree.Put) []store.Mount {
 
 // MarkStale marks what was loaded below the mounts as stale. Their mirrors will do so too, but the
 // node serves before those are running.
-func (l *Links) MarkStale(ctx context.Context, mounts []store.Mount) error {
+func (l *Links) MarkStale(ctx context.Context, mounts []mirror.Mount) error {
 	var markers []tree.Overlay
 	for _, mount := range mounts {
 		rows := l.loadedRows[mount.ID]
 		if len(rows) == 0 || len(rows[0].Route) == 0 {
 			continue
 		}
-		file, err := l.Store.Mirror(ctx, mount.ID, mount.Path)
+		file, err := l.Store.Mirrors().Mirror(ctx, mount.ID, mount.Path)
 		if err != nil {
 			return err
 		}
@@ -143,7 +144,7 @@ func (m *Mount) matches(path model.Path, link, export string, peer model.NodeID)
 
 // newMount opens a mount's stored mirror, starts writing to it, and adds the mount to Running.
 func (l *Links) newMount(ctx context.Context, id model.ContextID, at router.MountPoint, peer model.NodeID, peerName string) (*Mount, error) {
-	stored, err := l.Store.Mirror(ctx, id, at.Path)
+	stored, err := l.Store.Mirrors().Mirror(ctx, id, at.Path)
 	if err != nil {
 		return nil, err
 	}
@@ -201,7 +202,7 @@ func (l *Links) dropMounts(ctx context.Context, used map[model.ContextID]bool) {
 		m.mirror.Purge()
 		m.cancel()
 		<-m.done
-		if err := l.Store.DropMirror(id); err != nil {
+		if err := l.Store.Mirrors().Drop(id); err != nil {
 			l.Log.Warn("deleting a mount's cache failed", "error", err)
 		}
 	}
@@ -283,7 +284,7 @@ func (l *Links) hasLink(name string) bool {
 
 // mirrorWriter passes a mirror's changes to the store.
 type mirrorWriter struct {
-	to    *store.Mirror
+	to    *mirror.Mirror
 	links *Links
 }
 
@@ -297,17 +298,17 @@ func (k mirrorWriter) Forget() {
 
 // Keep queues changes for the store.
 func (k mirrorWriter) Keep(gone []peering.Gone, rows []peering.Row, at peering.Place) {
-	removals := make([]store.MirrorRemoval, len(gone))
+	removals := make([]mirror.Removal, len(gone))
 	for i, g := range gone {
-		removals[i] = store.MirrorRemoval{ID: g.ID, Path: g.Path, Version: g.Version, Change: g.Local, Withdrawn: g.Withdrawn}
+		removals[i] = mirror.Removal{ID: g.ID, Path: g.Path, Version: g.Version, Change: g.Local, Withdrawn: g.Withdrawn}
 	}
-	k.to.Keep(removals, storedRows(rows), store.MirrorState{Chain: at.Chain, Position: at.Changes, View: at.View, Epoch: at.Epoch, Heard: at.Heard})
+	k.to.Keep(removals, storedRows(rows), mirror.State{Chain: at.Chain, Position: at.Changes, View: at.View, Epoch: at.Epoch, Heard: at.Heard})
 }
 
-func storedRows(rows []peering.Row) []store.MirrorRow {
-	stored := make([]store.MirrorRow, len(rows))
+func storedRows(rows []peering.Row) []mirror.Row {
+	stored := make([]mirror.Row, len(rows))
 	for i, r := range rows {
-		stored[i] = store.MirrorRow{
+		stored[i] = mirror.Row{
 			ID: r.ID, Path: r.Path, Label: r.Label, Schema: r.Schema, Settings: r.Settings, Version: r.Version,
 			ProviderChange: r.Change, Change: r.Local, Route: r.Route, Extra: r.Extra,
 		}

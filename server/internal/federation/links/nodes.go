@@ -9,7 +9,7 @@ import (
 	"banyan/model"
 	"banyan/peering"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -41,9 +41,9 @@ func (l *Links) ListNodes() []model.Argument {
 		{Name: "route", Type: model.TypeString}, {Name: "contexts", Type: model.TypeInt64}, {Name: "state", Type: model.TypeString},
 		{Name: "line", Type: model.TypeString}, {Name: "since", Type: model.TypeTime},
 	}}
-	found := eventlog.NodesBelow(l.Tree)
+	found := eventrecorder.NodesBelow(l.Tree)
 	revoked := l.revokedNodes()
-	add := func(n *eventlog.NodeBelow, state string) {
+	add := func(n *eventrecorder.NodeBelow, state string) {
 		mount := ""
 		if n.Route != nil {
 			mount = n.Mount.String()
@@ -58,7 +58,7 @@ func (l *Links) ListNodes() []model.Argument {
 			model.String(strings.Join(names, " > ")), model.Int64(int64(n.Contexts)), model.String(state), line, since,
 		})
 	}
-	order := slices.SortedFunc(maps.Values(found), func(a, b *eventlog.NodeBelow) int {
+	order := slices.SortedFunc(maps.Values(found), func(a, b *eventrecorder.NodeBelow) int {
 		return strings.Compare(a.Mount.String()+" "+a.Hop.Name+a.Hop.Node.String(), b.Mount.String()+" "+b.Hop.Name+b.Hop.Node.String())
 	})
 	for _, n := range order {
@@ -70,7 +70,7 @@ func (l *Links) ListNodes() []model.Argument {
 	}
 	for _, hop := range revoked {
 		if found[hop.Node] == nil {
-			add(&eventlog.NodeBelow{Hop: hop}, "revoked")
+			add(&eventrecorder.NodeBelow{Hop: hop}, "revoked")
 		}
 	}
 	return []model.Argument{{Name: "nodes", Value: model.TableValue(t)}}
@@ -78,7 +78,7 @@ func (l *Links) ListNodes() []model.Argument {
 
 // routeState returns the state of the route to a node, and since when. It uses the nearest hop that
 // is not up, because nothing current is known of those behind it.
-func (l *Links) routeState(n *eventlog.NodeBelow) (line, since model.Value) {
+func (l *Links) routeState(n *eventrecorder.NodeBelow) (line, since model.Value) {
 	hops, _ := l.Hub.FreshnessOf(n.Path, n.Route)
 	for i := range hops {
 		line = model.String(string(hops[i].State))
@@ -122,7 +122,7 @@ func nodeNamed(text string, candidates []tree.Hop) (tree.Hop, error) {
 // RevokeNode rejects a node on every route from now on.
 func (l *Links) RevokeNode(ctx context.Context, g controller.Arguments) ([]model.Argument, error) {
 	var below []tree.Hop
-	for _, n := range eventlog.NodesBelow(l.Tree) {
+	for _, n := range eventrecorder.NodesBelow(l.Tree) {
 		below = append(below, n.Hop)
 	}
 	node, err := nodeNamed(g.Text("node", ""), below)

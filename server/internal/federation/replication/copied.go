@@ -12,15 +12,15 @@ import (
 	"banyan/proto"
 	"banyan/proto/linkv1"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/events/eventlog"
-	"banyan/store"
+	"banyan/server/internal/events/eventrecorder"
+	"banyan/store/eventlog"
 )
 
 // CopiedLog replicates one log of a mount's provider.
 type CopiedLog struct {
 	*Copying
-	To   *eventlog.Log // the local log that receives the copies
-	Wish store.Wish    // which events to copy
+	To   *eventrecorder.Log // the local log that receives the copies
+	Wish eventlog.Wish      // which events to copy
 
 	mu           sync.Mutex                                 // guards all below
 	Offers       map[model.EventSource][]model.CountedRange // what the provider last offered
@@ -208,7 +208,7 @@ func (l *CopiedLog) fetch(ctx context.Context) {
 // Missing returns each source's newest missing range, newest sources first, ignoring the pieces in
 // exclude. It also records lost events. waiting means that events are offered for nodes whose
 // contexts have not arrived yet; a provider may speak only for itself and the nodes it has mounted.
-func (l *CopiedLog) Missing(ctx context.Context, exclude []store.Piece) (wanted []model.EventRange, waiting bool, err error) {
+func (l *CopiedLog) Missing(ctx context.Context, exclude []eventlog.Piece) (wanted []model.EventRange, waiting bool, err error) {
 	l.mu.Lock()
 	l.changed = false
 	l.mu.Unlock()
@@ -233,7 +233,7 @@ func (l *CopiedLog) Missing(ctx context.Context, exclude []store.Piece) (wanted 
 				continue
 			}
 			if m.Last-m.First >= CopiesAtOnce {
-				m.First = (m.Last-1)/store.CountedEvery*store.CountedEvery - store.CountedEvery + 1
+				m.First = (m.Last-1)/eventlog.CountedEvery*eventlog.CountedEvery - eventlog.CountedEvery + 1
 			}
 			newest[m.EventSource] = m.EventRange
 		}
@@ -283,8 +283,8 @@ func (l *CopiedLog) fetchRanges(ctx context.Context, wanted []model.EventRange, 
 }
 
 // decodePieces validates a response and converts it for storage.
-func (l *CopiedLog) decodePieces(answer *linkv1.FetchEventsResponse, wanted []model.EventRange) ([]store.Piece, error) {
-	var pieces []store.Piece
+func (l *CopiedLog) decodePieces(answer *linkv1.FetchEventsResponse, wanted []model.EventRange) ([]eventlog.Piece, error) {
+	var pieces []eventlog.Piece
 	for _, m := range answer.GetPieces() {
 		span, events, problems, err := proto.ToEvents(answer, m)
 		if err != nil {
@@ -303,7 +303,7 @@ func (l *CopiedLog) decodePieces(answer *linkv1.FetchEventsResponse, wanted []mo
 			l.Place(&events[i])
 		}
 		span.Least, span.Choice = wanted[asked].Least, wanted[asked].Choice
-		pieces = append(pieces, store.Piece{CountedRange: span, Events: events})
+		pieces = append(pieces, eventlog.Piece{CountedRange: span, Events: events})
 	}
 	if len(pieces) == 0 {
 		return nil, errOfferGone

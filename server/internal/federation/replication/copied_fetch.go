@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"banyan/model"
-	"banyan/server/internal/events/eventlog"
-	"banyan/store"
+	"banyan/server/internal/events/eventrecorder"
+	"banyan/store/eventlog"
 )
 
 // skipped holds ranges that were requested without success, because the provider cannot yet
@@ -16,13 +16,13 @@ import (
 // would block everything older. They are skipped until no new one has been added for a moment, or
 // nothing else is missing.
 type skipped struct {
-	Ranges []store.Piece
+	Ranges []eventlog.Piece
 	since  time.Time // when the last skipped range was added
 	failed bool      // a requested range did not arrive and may still be missing
 }
 
 // current returns the ranges to skip now.
-func (p *skipped) current() []store.Piece {
+func (p *skipped) current() []eventlog.Piece {
 	if time.Since(p.since) > ownerPollInterval {
 		p.Ranges = nil
 	}
@@ -45,7 +45,7 @@ func (p *skipped) By(wanted []model.EventRange, err error) bool {
 		m.Lost = true // the range may be lost, which must be recorded once the provider confirms it
 		if gone {
 			m.Last = m.First + (m.Last-m.First)/2
-			p.Ranges = append(p.Ranges, store.Piece{CountedRange: model.CountedRange{EventRange: m}})
+			p.Ranges = append(p.Ranges, eventlog.Piece{CountedRange: model.CountedRange{EventRange: m}})
 		} else {
 			p.skipEnd(m)
 		}
@@ -65,7 +65,7 @@ func (p *skipped) skipEnd(m model.EventRange) {
 		}
 	}
 	m.First = m.Last
-	p.Ranges = append(p.Ranges, store.Piece{CountedRange: model.CountedRange{EventRange: m}})
+	p.Ranges = append(p.Ranges, eventlog.Piece{CountedRange: model.CountedRange{EventRange: m}})
 }
 
 // hasFailures reports whether requested events have failed to arrive. It resets once nothing is
@@ -77,10 +77,10 @@ func (p *skipped) hasFailures(missing int) bool {
 
 // unanswered returns the ranges that came back empty although the response was not full, as shown
 // by a later range that has events.
-func unanswered(wanted []model.EventRange, received []store.Piece) (empty []model.EventRange) {
+func unanswered(wanted []model.EventRange, received []eventlog.Piece) (empty []model.EventRange) {
 	count := 0
 	for _, m := range wanted {
-		if slices.ContainsFunc(received, func(p store.Piece) bool { return p.EventSource == m.EventSource }) {
+		if slices.ContainsFunc(received, func(p eventlog.Piece) bool { return p.EventSource == m.EventSource }) {
 			count = len(empty)
 		} else {
 			empty = append(empty, m)
@@ -91,12 +91,12 @@ func unanswered(wanted []model.EventRange, received []store.Piece) (empty []mode
 
 // pendingWrite is the last response, being written to disk while the next is fetched.
 type pendingWrite struct {
-	pieces []store.Piece
+	pieces []eventlog.Piece
 	done   chan error
 }
 
 // begin starts storing pieces, after the previous write has finished.
-func (k *pendingWrite) begin(ctx context.Context, to *eventlog.Log, pieces []store.Piece) error {
+func (k *pendingWrite) begin(ctx context.Context, to *eventrecorder.Log, pieces []eventlog.Piece) error {
 	if err := k.wait(); err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func (k *pendingWrite) wait() (err error) {
 func nextFetch(size int, took time.Duration) int {
 	switch {
 	case took < targetFetchTime/2:
-		return min(2*size, eventlog.MostFetched)
+		return min(2*size, eventrecorder.MostFetched)
 	case took > 2*targetFetchTime:
 		return max(size/2, minFetch)
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"banyan/model"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // TestOneEventHoldsUpNoOther checks that an event that cannot be fetched is skipped until its retry.
@@ -39,12 +39,12 @@ func TestOneEventHoldsUpNoOther(t *testing.T) {
 	if p.hasFailures(0) {
 		t.Error("something is missing for ever")
 	}
-	p.Ranges = make([]store.Piece, maxPieces)
+	p.Ranges = make([]eventlog.Piece, maxPieces)
 	if p.By([]model.EventRange{of(1, 1, 100)}, errOfferGone) {
 		t.Error("ever more is passed over, without a pause")
 	}
 	p = skipped{}
-	came := []store.Piece{{CountedRange: model.CountedRange{EventRange: of(2, 3, 4)}}}
+	came := []eventlog.Piece{{CountedRange: model.CountedRange{EventRange: of(2, 3, 4)}}}
 	if empty := unanswered([]model.EventRange{of(1, 1, 9), of(2, 1, 9), of(3, 1, 9)}, came); !slices.Equal(empty, []model.EventRange{of(1, 1, 9)}) {
 		t.Errorf("unanswered is %v", empty)
 	}
@@ -86,7 +86,7 @@ func TestDamageHoldsUpNothingOlder(t *testing.T) {
 }
 
 // newestMissing is the last range of numbers that are neither here nor passed over.
-func newestMissing(here []bool, over []store.Piece) (m model.EventRange) {
+func newestMissing(here []bool, over []eventlog.Piece) (m model.EventRange) {
 	here = slices.Clone(here)
 	for _, p := range over {
 		for number := p.First; number <= p.Last; number++ {

@@ -12,7 +12,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/federation/links"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // SettingCopyEvents is the minimum severity of a mount's events that are copied here.
@@ -100,7 +100,7 @@ func (c *copies) Settle(ctx context.Context) {
 	wanted := map[model.ContextID]bool{}
 	for _, mount := range controller.DirectlyBelow(c.replication.Tree, controller.MountsPath) {
 		least, on, err := CopiedFrom(mount.SettingNamed(SettingCopyEvents))
-		wish := store.Wish{Least: least, Where: mount.SettingNamed(SettingCopyWhere).Text()}
+		wish := eventlog.Wish{Least: least, Where: mount.SettingNamed(SettingCopyWhere).Text()}
 		path, pathErr := model.ParsePath(mount.SettingNamed(controller.SettingPath).Text())
 		link, exists := c.replication.LinkNamed(mount.SettingNamed(controller.SettingLink).Text())
 		validMount := mount.Schema.Kind == controller.KindMount && err == nil && pathErr == nil

@@ -13,7 +13,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/events/search"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // Limits of copying.
@@ -21,7 +21,7 @@ const (
 	minFetch          = 32 << 10 // bytes per request; adapted to the response time
 	firstFetch        = 128 << 10
 	targetFetchTime   = 250 * time.Millisecond
-	CopiesAtOnce      = 2 * store.CountedEvery // maximum event numbers per source and request
+	CopiesAtOnce      = 2 * eventlog.CountedEvery // maximum event numbers per source and request
 	sourcesAtOnce     = 64
 	maxPieces         = 5000          // ranges per source; adjacent ranges count as one
 	maxPerNode        = 2 * maxPieces // ranges over all epochs of a node; the oldest epochs are dropped
@@ -51,7 +51,7 @@ type Copying struct {
 	mount model.ContextID
 	Point router.MountPoint
 	peer  model.NodeID
-	wish  store.Wish // filters events; alerts are always copied
+	wish  eventlog.Wish // filters events; alerts are always copied
 	stop  context.CancelFunc
 	done  chan struct{}
 
@@ -67,7 +67,7 @@ type Copying struct {
 }
 
 // prepare returns a replication, and the function that runs it.
-func (c *copies) prepare(ctx context.Context, mount model.ContextID, point router.MountPoint, peer model.NodeID, wish store.Wish) (*Copying, func()) {
+func (c *copies) prepare(ctx context.Context, mount model.ContextID, point router.MountPoint, peer model.NodeID, wish eventlog.Wish) (*Copying, func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	r := &Copying{Links: c.replication, mount: mount, Point: point, peer: peer, wish: wish, stop: cancel, done: make(chan struct{})}
 	r.ofTenant = c.replication.InTenant(point.Path)

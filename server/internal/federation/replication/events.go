@@ -18,10 +18,10 @@ import (
 	"banyan/proto/linkv1"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/subjects"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/events/search"
 	"banyan/server/internal/federation/links"
-	"banyan/store"
+	"banyan/store/eventlog"
 	"banyan/tree"
 )
 
@@ -146,8 +146,8 @@ func (x *eventExports) Telling(e *EventExport) *eventFilter {
 
 // fetch reads the requested ranges. An unreadable range does not block the others; its error is
 // returned alongside them.
-func (t *eventFilter) fetch(ctx context.Context, log *store.EventLog, q *linkv1.FetchEventsRequest) (answer *linkv1.FetchEventsResponse, readErr error) {
-	left := int(min(max(q.GetBytes(), 1), eventlog.MostFetched))
+func (t *eventFilter) fetch(ctx context.Context, log *eventlog.Log, q *linkv1.FetchEventsRequest) (answer *linkv1.FetchEventsResponse, readErr error) {
+	left := int(min(max(q.GetBytes(), 1), eventrecorder.MostFetched))
 	shown, _ := t.export.Owners.Now()
 	var packer proto.EventPacker
 	for _, wanted := range q.GetRanges() {
@@ -171,7 +171,7 @@ func (t *eventFilter) fetch(ctx context.Context, log *store.EventLog, q *linkv1.
 
 // readAfterDamage is read, falling back to the newest readable part of the range, so that damage
 // does not block later events. It still returns the original error.
-func (t *eventFilter) readAfterDamage(ctx context.Context, log *store.EventLog, span model.EventRange, maxBytes int) (parts []store.Piece, bytesRead int, err error) {
+func (t *eventFilter) readAfterDamage(ctx context.Context, log *eventlog.Log, span model.EventRange, maxBytes int) (parts []eventlog.Piece, bytesRead int, err error) {
 	parts, bytesRead, err = t.read(ctx, log, span, maxBytes)
 	for problem := err; problem != nil && ctx.Err() == nil && span.First < span.Last; {
 		span.First += (span.Last-span.First)/2 + 1
@@ -181,7 +181,7 @@ func (t *eventFilter) readAfterDamage(ctx context.Context, log *store.EventLog, 
 }
 
 // read returns the visible events of a range, up to maxBytes, with their counts.
-func (t *eventFilter) read(ctx context.Context, log *store.EventLog, span model.EventRange, maxBytes int) (parts []store.Piece, bytesRead int, err error) {
+func (t *eventFilter) read(ctx context.Context, log *eventlog.Log, span model.EventRange, maxBytes int) (parts []eventlog.Piece, bytesRead int, err error) {
 	piece, err := log.Range(ctx, span, maxBytes)
 	if err != nil {
 		return nil, 0, err
@@ -209,8 +209,8 @@ func (t *eventFilter) read(ctx context.Context, log *store.EventLog, span model.
 // Told returns the decided parts of a piece, with the events that the consumer may see. An event
 // whose visibility is not yet known is left out together with its number, so the consumer requests
 // it again.
-func (t *eventFilter) Told(ctx context.Context, piece *store.Piece) (parts []store.Piece) {
-	rest := store.Piece{CountedRange: piece.CountedRange, Events: piece.Events[:0]}
+func (t *eventFilter) Told(ctx context.Context, piece *eventlog.Piece) (parts []eventlog.Piece) {
+	rest := eventlog.Piece{CountedRange: piece.CountedRange, Events: piece.Events[:0]}
 	for i := range piece.Events {
 		if ctx.Err() != nil {
 			return nil // conditions can be slow, and the caller has gone
@@ -239,7 +239,7 @@ func (t *eventFilter) Told(ctx context.Context, piece *store.Piece) (parts []sto
 // export. Events about user actions on this node stay local; the owner of the affected context
 // records its own.
 func (t *eventFilter) allows(e *model.KeptEvent) bool {
-	if e.Name == eventlog.EventAct {
+	if e.Name == eventrecorder.EventAct {
 		return false
 	}
 	c, known := t.seen[e.Context]
@@ -255,7 +255,7 @@ func (t *eventFilter) allows(e *model.KeptEvent) bool {
 	if (c.Schema.Kind == access.KindAlert || subjects.MayHaveSubject(e.Name)) && !t.allowsSubject(c, e) {
 		return false
 	}
-	if e.Name == eventlog.EventState && !t.allowsState(c) {
+	if e.Name == eventrecorder.EventState && !t.allowsState(c) {
 		return false
 	}
 	for i := range e.Fields {

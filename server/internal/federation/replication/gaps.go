@@ -9,16 +9,16 @@ import (
 
 	"banyan/model"
 	"banyan/proto/linkv1"
-	"banyan/server/internal/events/eventlog"
-	"banyan/store"
+	"banyan/server/internal/events/eventrecorder"
+	"banyan/store/eventlog"
 )
 
 // EventGap is the event that reports lost events of another node.
 const EventGap = "gap"
 
 // gapEvents returns one gap event for each node that has lost events.
-func (l *CopiedLog) gapEvents(lost []store.Piece) (events []model.Event) {
-	known := eventlog.NodesBelow(l.Links.Tree)
+func (l *CopiedLog) gapEvents(lost []eventlog.Piece) (events []model.Event) {
+	known := eventrecorder.NodesBelow(l.Links.Tree)
 	counts := map[model.NodeID]uint64{}
 	severities := map[model.NodeID]model.SeverityCounts{}
 	for i := range lost {
@@ -77,9 +77,9 @@ func (l *CopiedLog) noteLost(ctx context.Context, gone []model.CountedRange) err
 	if err := l.admitGap(ctx); err != nil {
 		return err
 	}
-	var lost []store.Piece
+	var lost []eventlog.Piece
 	for _, m := range gone {
-		lost = append(lost, store.Piece{CountedRange: m})
+		lost = append(lost, eventlog.Piece{CountedRange: m})
 	}
 	return l.To.Copy(ctx, lost, l.gapEvents(lost)...)
 }
@@ -93,7 +93,7 @@ func (l *CopiedLog) Nowhere(gone []model.CountedRange) []model.CountedRange {
 	for i := range gone {
 		about[gone[i].EventSource] = true
 	}
-	var elsewhere []store.Piece
+	var elsewhere []eventlog.Piece
 	for _, other := range l.Links.Copies.all() {
 		log := other.Logs[l.To.Of]
 		if log == l || log.Wish.Where != "" || log.Wish.Least > l.Wish.Least {
@@ -102,7 +102,7 @@ func (l *CopiedLog) Nowhere(gone []model.CountedRange) []model.CountedRange {
 		for _, m := range log.Offered() {
 			unfiltered := m.Choice == 0 && m.Least <= max(l.Wish.Least, model.SeverityDebug)
 			if about[m.EventSource] && !m.Lost && unfiltered {
-				elsewhere = append(elsewhere, store.Piece{CountedRange: m})
+				elsewhere = append(elsewhere, eventlog.Piece{CountedRange: m})
 			}
 		}
 	}
@@ -170,7 +170,7 @@ func (x *eventExports) recordLoss(ctx context.Context, e *EventExport, link stri
 		}
 		if _, err := to.Add(ctx, at.ID, []model.Event{{
 			Time: model.TimeOf(to.Now()), Name: EventGap, Severity: model.SeverityWarning, Source: link, Fields: []model.Argument{{Name: "events", Value: model.Int64(int64(count))}},
-			Message: fmt.Sprintf("%s missed %d %ss, which were deleted before it could copy them; check the retention of %s", link, count, of, eventlog.LogPaths[of]),
+			Message: fmt.Sprintf("%s missed %d %ss, which were deleted before it could copy them; check the retention of %s", link, count, of, eventrecorder.LogPaths[of]),
 		}}, nil); err != nil {
 			to.Log.Warn("recording another node's lost events failed; will retry", "link", link, "count", count, "error", err)
 			e.undoNewLosses(link, of, count)

@@ -7,7 +7,7 @@ import (
 
 	"banyan/model"
 	"banyan/peering"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/federation/links"
 )
 
@@ -71,11 +71,11 @@ func (t *eventFilter) Undecided(e *model.KeptEvent) bool {
 		return true
 	}
 	since, listed := in.Listed.Since(e.Origin)
-	return !listed || time.Since(since) < eventlog.ContextWithin
+	return !listed || time.Since(since) < eventrecorder.ContextWithin
 }
 
 // isRecent reports whether an event is so recent that its context may still be in flight. A clock
 // that was set back does not extend the wait.
 func isRecent(e *model.KeptEvent) bool {
-	return time.Since(e.Key.Time().Std()).Abs() < eventlog.ContextWithin
+	return time.Since(e.Key.Time().Std()).Abs() < eventrecorder.ContextWithin
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"banyan/model"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/events/search"
 	"banyan/server/internal/federation/links"
 )
@@ -13,7 +13,7 @@ import (
 // Replication copies events from providers, and serves events and searches to consumers.
 type Replication struct {
 	*links.Links
-	logs            *eventlog.Logs
+	logs            *eventrecorder.Logs
 	searcher        *search.Searcher
 	ExportsOfEvents *eventExports
 	Copies          *copies
@@ -22,7 +22,7 @@ type Replication struct {
 }
 
 // New returns the replication part of a node's federation module.
-func New(l *links.Links, logs *eventlog.Logs, searcher *search.Searcher) *Replication {
+func New(l *links.Links, logs *eventrecorder.Logs, searcher *search.Searcher) *Replication {
 	r := &Replication{Links: l, logs: logs, searcher: searcher}
 	r.ExportsOfEvents = &eventExports{replication: r, Known: make(map[model.ContextID]*EventExport)}
 	r.Copies = &copies{replication: r, Running: make(map[model.ContextID]*Copying)}

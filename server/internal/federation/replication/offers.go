@@ -10,7 +10,7 @@ import (
 	"banyan/proto"
 	"banyan/proto/linkv1"
 	"banyan/server/internal/events/search"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // offerKey identifies the recipient of an offer. An export may serve several links, and be mounted
@@ -126,7 +126,7 @@ func (x *eventExports) OfferOf(ctx context.Context, e *EventExport, link string,
 				offer.Ranges = append(offer.Ranges, proto.FromCountedRange(&r))
 			}
 		}
-		truncated = len(ranges) >= store.MostOffered
+		truncated = len(ranges) >= eventlog.MostOffered
 	}
 	offer.At = set<<setBits | since
 	e.mu.Lock()
@@ -151,7 +151,7 @@ func (e *EventExport) filterHash(before uint64) uint64 {
 
 // hasNewEvents reports whether visible events have arrived since the consumer's last offer, and
 // whether some are undecided but should be decided soon.
-func (x *eventExports) hasNewEvents(ctx context.Context, e *EventExport, to offerKey, at uint64, log *store.EventLog) (more, undecided bool, err error) {
+func (x *eventExports) hasNewEvents(ctx context.Context, e *EventExport, to offerKey, at uint64, log *eventlog.Log) (more, undecided bool, err error) {
 	e.mu.Lock()
 	last, known := e.offered[to]
 	e.mu.Unlock()
@@ -169,7 +169,7 @@ func (x *eventExports) hasNewEvents(ctx context.Context, e *EventExport, to offe
 		}
 	}
 	var held model.EventKey
-	page, err := log.Read(ctx, store.EventQuery{After: last.key, Least: to.least, Limit: 1, Wanted: func(k *model.KeptEvent) bool {
+	page, err := log.Read(ctx, eventlog.Query{After: last.key, Least: to.least, Limit: 1, Wanted: func(k *model.KeptEvent) bool {
 		if !filter.Undecided(k) {
 			return filter.allows(k)
 		}

@@ -12,9 +12,9 @@ import (
 	"banyan/proto"
 	"banyan/proto/linkv1"
 	"banyan/server/internal/core/router"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/events/search"
-	"banyan/store"
+	"banyan/store/eventlog"
 	"banyan/tree"
 )
 
@@ -84,11 +84,11 @@ func (x *eventExports) buildQuery(link string, e *EventExport, q *linkv1.SearchR
 		s.Decider, s.Who = x.replication.Links.Config.Policies.Decider(), who
 		s.Who.Restriction = cmp.Or(who.Restriction, &access.Restriction{})
 	}
-	s.EventSearch = store.EventSearch{
+	s.Search = eventlog.Search{
 		From: model.Time(q.GetFrom()), Until: model.Time(q.GetUntil()), Newest: q.GetNewest(), Least: model.Severity(min(q.GetSeverity(), uint32(model.SeverityCritical))),
-		Limit: int(min(max(q.GetLimit(), 1), eventlog.MostRead)),
+		Limit: int(min(max(q.GetLimit(), 1), eventrecorder.MostRead)),
 	}
-	s.Most = int(min(q.GetBytes(), eventlog.MostFetched))
+	s.Most = int(min(q.GetBytes(), eventrecorder.MostFetched))
 	where, err := condition.Optional(q.GetWhere())
 	if err != nil {
 		return nil, err

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"banyan/model"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // withinQuota waits until a tenant has quota left, and trims a request to fit it. Ranges keep their
@@ -32,7 +32,7 @@ func (r *Copying) withinQuota(ctx context.Context, wanted []model.EventRange, si
 }
 
 // countCopied counts fetched events against a tenant's quota.
-func (r *Copying) countCopied(pieces []store.Piece) {
+func (r *Copying) countCopied(pieces []eventlog.Piece) {
 	for i := 0; i < len(pieces) && r.ofTenant; i++ {
 		r.Links.Config.Quotas().CountCopied(r.Point.Path, pieces[i].Events)
 	}
@@ -45,6 +45,6 @@ func (r *Copying) admitGap(ctx context.Context) error {
 		return nil
 	}
 	_, err := r.Links.Config.Quotas().AwaitEventQuota(ctx, r.Point.Path)
-	r.countCopied([]store.Piece{{Events: make([]model.KeptEvent, 1)}})
+	r.countCopied([]eventlog.Piece{{Events: make([]model.KeptEvent, 1)}})
 	return err
 }

@@ -14,6 +14,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/subjects"
 	"banyan/store"
+	"banyan/store/eventlog"
 	"banyan/tree"
 )
 
@@ -41,7 +42,7 @@ type transitions struct {
 
 // withTransitions widens a mount's filter to include alert transitions. The mount's own condition
 // still applies.
-func withTransitions(wish store.Wish) (store.Wish, error) {
+func withTransitions(wish eventlog.Wish) (eventlog.Wish, error) {
 	if wish.Least <= model.SeverityInfo {
 		return wish, nil
 	}
@@ -53,11 +54,11 @@ func withTransitions(wish store.Wish) (store.Wish, error) {
 	if _, err := condition.Parse(where); err != nil {
 		return wish, err
 	}
-	return store.Wish{Least: model.SeverityDebug, Where: where}, nil
+	return eventlog.Wish{Least: model.SeverityDebug, Where: where}, nil
 }
 
 // filterFor returns the filter with which a mount copies events.
-func (t *transitions) filterFor(ctx context.Context, mount *tree.Context, configured store.Wish) store.Wish {
+func (t *transitions) filterFor(ctx context.Context, mount *tree.Context, configured eventlog.Wish) eventlog.Wish {
 	sendsAlerts := func(sink tree.Context) bool { return sink.SettingNamed("data").Text() == "alerts" }
 	if !slices.ContainsFunc(controller.DirectlyBelow(t.replication.Tree, sinksPath), sendsAlerts) && t.demandAge(ctx, mount.ID) >= demandTTL {
 		return configured

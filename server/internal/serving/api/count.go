@@ -5,7 +5,7 @@ import (
 
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/events/search"
 )
 
@@ -27,10 +27,10 @@ func (a *API) Count(ctx context.Context, q *apiv1.CountRequest) (*apiv1.CountRes
 	}
 	limit := int(q.GetLimit())
 	if limit == 0 {
-		limit = eventlog.UsuallyRead
+		limit = eventrecorder.UsuallyRead
 	}
-	if limit < 1 || limit > eventlog.MostRead {
-		return nil, model.Errorf(model.KindInvalid, "a limit of %d: 1 to %d are allowed", limit, eventlog.MostRead)
+	if limit < 1 || limit > eventrecorder.MostRead {
+		return nil, model.Errorf(model.KindInvalid, "a limit of %d: 1 to %d are allowed", limit, eventrecorder.MostRead)
 	}
 	counted := c.Run(ctx, timeout)
 	out := c.Summary(&counted.Tally, filter, limit)

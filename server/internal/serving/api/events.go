@@ -10,7 +10,7 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/senders"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/events/search"
 	"banyan/server/internal/serving/api/dedup"
 
@@ -30,8 +30,8 @@ func (a *API) Append(ctx context.Context, q *apiv1.AppendRequest) (*apiv1.Append
 	if err != nil {
 		return nil, err
 	}
-	if n := len(q.GetEvents()); n == 0 || n > eventlog.MostAppended {
-		return nil, model.Errorf(model.KindInvalid, "%d events: 1 to %d can be appended at once", n, eventlog.MostAppended)
+	if n := len(q.GetEvents()); n == 0 || n > eventrecorder.MostAppended {
+		return nil, model.Errorf(model.KindInvalid, "%d events: 1 to %d can be appended at once", n, eventrecorder.MostAppended)
 	}
 	events := make([]model.Event, len(q.GetEvents()))
 	for i, m := range q.GetEvents() {

@@ -14,7 +14,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/senders"
 	"banyan/server/internal/events/correlation"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/serving/api/dedup"
 	"banyan/tree"
 )
@@ -51,7 +51,7 @@ func (a *API) AddEventRoutes(r *routes) {
 	}
 }
 
-func ingestConfig(log *eventlog.Log) ingest.Config {
+func ingestConfig(log *eventrecorder.Log) ingest.Config {
 	return ingest.Config{Quarantine: true, ShipperFormats: log.ShipperFormats()}
 }
 
@@ -60,7 +60,7 @@ func isOTLP(r *http.Request) bool { return r.URL.Path == "/v1/logs" || r.URL.Pat
 // requestRecorder stores the events of one request, for the context that it was authorized for.
 type requestRecorder struct {
 	api       *API
-	log       *eventlog.Log
+	log       *eventrecorder.Log
 	contextID model.ContextID
 	source    string    // default for events without a source
 	key       dedup.Key // idempotency key of the next part

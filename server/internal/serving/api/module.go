@@ -17,7 +17,7 @@ import (
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/events/search"
 	"banyan/server/internal/serving/api/dedup"
 	"banyan/server/internal/serving/api/profiling"
@@ -37,7 +37,7 @@ type Config struct {
 	Audit     *audit.Log
 	Auth      *auth.Auth
 	Router    *router.Router
-	Logs      *eventlog.Logs
+	Logs      *eventrecorder.Logs
 	Searcher  *search.Searcher
 	History   rest.Historian
 	Peers     Mounted

@@ -9,9 +9,9 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/events/search"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // Read returns a page of the event log. A page ends at the requested number of events, at the size
@@ -38,14 +38,14 @@ func (a *API) Read(ctx context.Context, q *apiv1.ReadRequest) (*apiv1.ReadRespon
 }
 
 // parsePageRequest parses a page's bounds and limit into query.
-func parsePageRequest(query *store.EventQuery, q *apiv1.ReadRequest, log *store.EventLog) error {
+func parsePageRequest(query *eventlog.Query, q *apiv1.ReadRequest, log *eventlog.Log) error {
 	query.Newest = q.GetNewest()
 	query.Limit = int(q.GetLimit())
 	if query.Limit == 0 {
-		query.Limit = eventlog.UsuallyRead
+		query.Limit = eventrecorder.UsuallyRead
 	}
-	if query.Limit < 1 || query.Limit > eventlog.MostRead {
-		return model.Errorf(model.KindInvalid, "a limit of %d: 1 to %d are allowed", query.Limit, eventlog.MostRead)
+	if query.Limit < 1 || query.Limit > eventrecorder.MostRead {
+		return model.Errorf(model.KindInvalid, "a limit of %d: 1 to %d are allowed", query.Limit, eventrecorder.MostRead)
 	}
 	from, err := timeOf("from", q.GetFrom())
 	if err != nil {
@@ -74,7 +74,7 @@ func parsePageRequest(query *store.EventQuery, q *apiv1.ReadRequest, log *store.
 // page reads a page when it is the caller's turn; otherwise repeated queries for rare events could
 // scan the whole log many times at once. On timeout it returns what it has found, so a page may be
 // empty although more follow.
-func (a *API) page(ctx context.Context, who access.Principal, log *eventlog.Log, q store.EventQuery) (*store.EventPage, error) {
+func (a *API) page(ctx context.Context, who access.Principal, log *eventrecorder.Log, q eventlog.Query) (*eventlog.Page, error) {
 	waiting, cancel := context.WithTimeout(ctx, search.LongestSearch)
 	defer cancel()
 	turns := a.node.Searcher.TurnsOf(who)
@@ -97,7 +97,7 @@ func (a *API) page(ctx context.Context, who access.Principal, log *eventlog.Log,
 // pageCursor returns the start of the next page: after the last returned event. If the page timed
 // out empty, it is where reading stopped, rounded to a millisecond, because the exact time of a
 // hidden event must not leak.
-func pageCursor(q *store.EventQuery, page *store.EventPage) string {
+func pageCursor(q *eventlog.Query, page *eventlog.Page) string {
 	if !page.Full {
 		return ""
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"banyan/model"
-	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // TestPageCursor: the next page begins behind what was told, or where the time was over, which is not told exactly. It never begins before this one.
@@ -13,16 +13,16 @@ func TestPageCursor(t *testing.T) {
 	at := func(microseconds int64) model.EventKey { return model.EventKeyAt(model.Time(microseconds * 1000)) }
 	told := []model.KeptEvent{{Key: at(1_000_001)}, {Key: at(1_000_002)}}
 	for _, c := range []struct {
-		query store.EventQuery
-		page  store.EventPage
+		query eventlog.Query
+		page  eventlog.Page
 		want  model.EventKey
 	}{
-		{page: store.EventPage{Events: told, Reached: at(5_000_000)}},
-		{page: store.EventPage{Events: told, Reached: at(5_000_000), Full: true}, want: told[1].Key},
-		{page: store.EventPage{Reached: at(5_000_007), Full: true}, want: at(5_000_000) - 1},
-		{query: store.EventQuery{After: at(5_000_003)}, page: store.EventPage{Reached: at(5_000_007), Full: true}, want: at(5_000_007)},
-		{query: store.EventQuery{Newest: true}, page: store.EventPage{Reached: at(5_000_007), Full: true}, want: at(5_001_000)},
-		{query: store.EventQuery{Newest: true, Before: at(5_000_009)}, page: store.EventPage{Reached: at(5_000_007), Full: true}, want: at(5_000_007)},
+		{page: eventlog.Page{Events: told, Reached: at(5_000_000)}},
+		{page: eventlog.Page{Events: told, Reached: at(5_000_000), Full: true}, want: told[1].Key},
+		{page: eventlog.Page{Reached: at(5_000_007), Full: true}, want: at(5_000_000) - 1},
+		{query: eventlog.Query{After: at(5_000_003)}, page: eventlog.Page{Reached: at(5_000_007), Full: true}, want: at(5_000_007)},
+		{query: eventlog.Query{Newest: true}, page: eventlog.Page{Reached: at(5_000_007), Full: true}, want: at(5_001_000)},
+		{query: eventlog.Query{Newest: true, Before: at(5_000_009)}, page: eventlog.Page{Reached: at(5_000_007), Full: true}, want: at(5_000_007)},
 	} {
 		want := ""
 		if c.want != 0 {

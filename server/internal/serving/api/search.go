@@ -13,9 +13,9 @@ import (
 	"banyan/proto/linkv1"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/events/search"
-	"banyan/store"
+	"banyan/store/eventlog"
 	"banyan/tree"
 )
 
@@ -77,18 +77,18 @@ func (a *API) NewSearch(ctx context.Context, q *apiv1.SearchRequest) (*search.Qu
 			return &own
 		},
 	}
-	s.EventSearch, err = a.parseSearchBounds(q, log, filter)
+	s.Search, err = a.parseSearchBounds(q, log, filter)
 	return s, filter, timeout, err
 }
 
 // parseSearchBounds parses a search's time range, cursor and limit.
-func (a *API) parseSearchBounds(q *apiv1.SearchRequest, log *eventlog.Log, filter *search.Filter) (s store.EventSearch, err error) {
-	s = store.EventSearch{Newest: q.GetNewest(), Least: filter.Least, Words: filter.Words, Limit: int(q.GetLimit())}
+func (a *API) parseSearchBounds(q *apiv1.SearchRequest, log *eventrecorder.Log, filter *search.Filter) (s eventlog.Search, err error) {
+	s = eventlog.Search{Newest: q.GetNewest(), Least: filter.Least, Words: filter.Words, Limit: int(q.GetLimit())}
 	if s.Limit == 0 {
-		s.Limit = eventlog.UsuallyRead
+		s.Limit = eventrecorder.UsuallyRead
 	}
-	if s.Limit < 1 || s.Limit > eventlog.MostRead {
-		return s, model.Errorf(model.KindInvalid, "a limit of %d: 1 to %d are allowed", s.Limit, eventlog.MostRead)
+	if s.Limit < 1 || s.Limit > eventrecorder.MostRead {
+		return s, model.Errorf(model.KindInvalid, "a limit of %d: 1 to %d are allowed", s.Limit, eventrecorder.MostRead)
 	}
 	if s.From, err = timeOf("from", q.GetFrom()); err != nil {
 		return s, err

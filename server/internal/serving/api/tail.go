@@ -9,9 +9,9 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/events/search"
-	"banyan/store"
+	"banyan/store/eventlog"
 
 	"connectrpc.com/connect"
 )
@@ -45,7 +45,7 @@ func (a *API) TailTo(ctx context.Context, q *apiv1.TailRequest, send func(*apiv1
 	if err != nil {
 		return err
 	}
-	contexts := eventlog.NewAwaited(a.node.Env)
+	contexts := eventrecorder.NewAwaited(a.node.Env)
 	for behind := q.GetAfter() != ""; ; { // catching up may scan the whole log
 		appended := log.Came.Next()
 		filter.Seen = nil // rights may have changed
@@ -72,10 +72,10 @@ func (a *API) TailTo(ctx context.Context, q *apiv1.TailRequest, send func(*apiv1
 
 // readAfter reads the events after a key, up to the first one whose context is not in the tree yet.
 // If there is such an event, the channel retry fires when it is time to check again.
-func (a *API) readAfter(ctx context.Context, f *search.Filter, log *eventlog.Log, contexts *eventlog.Awaited, after model.EventKey, behind bool) (page *store.EventPage, retry <-chan time.Time, err error) {
+func (a *API) readAfter(ctx context.Context, f *search.Filter, log *eventrecorder.Log, contexts *eventrecorder.Awaited, after model.EventKey, behind bool) (page *eventlog.Page, retry <-chan time.Time, err error) {
 	held := model.EventKey(0)
 	q := f.Query()
-	q.After, q.Limit = after, eventlog.UsuallyRead
+	q.After, q.Limit = after, eventrecorder.UsuallyRead
 	q.Wanted = func(e *model.KeptEvent) bool {
 		if held > 0 || !f.Names(e) {
 			return false
@@ -90,16 +90,16 @@ func (a *API) readAfter(ctx context.Context, f *search.Filter, log *eventlog.Log
 	page, err = a.tailPage(ctx, f, log, q, behind)
 	if err == nil && held > 0 {
 		page.Reached, page.Full = min(page.Reached, held-1), false
-		retry = time.After(eventlog.LookAgain)
+		retry = time.After(eventrecorder.LookAgain)
 	}
 	return page, retry, err
 }
 
 // tailStart returns the first message, and the key after which the stream continues.
-func (a *API) tailStart(ctx context.Context, f *search.Filter, log *eventlog.Log, q *apiv1.TailRequest) (first *apiv1.TailResponse, after model.EventKey, err error) {
+func (a *API) tailStart(ctx context.Context, f *search.Filter, log *eventrecorder.Log, q *apiv1.TailRequest) (first *apiv1.TailResponse, after model.EventKey, err error) {
 	count := int(q.GetLast())
-	if q.GetLast() > eventlog.MostRead {
-		return nil, 0, model.Errorf(model.KindInvalid, "cannot start with the last %d events: the maximum is %d", q.GetLast(), eventlog.MostRead)
+	if q.GetLast() > eventrecorder.MostRead {
+		return nil, 0, model.Errorf(model.KindInvalid, "cannot start with the last %d events: the maximum is %d", q.GetLast(), eventrecorder.MostRead)
 	}
 	after = log.Kept.Last()
 	if q.GetAfter() != "" {
@@ -117,7 +117,7 @@ func (a *API) tailStart(ctx context.Context, f *search.Filter, log *eventlog.Log
 }
 
 // tailPage reads events. It waits for the caller's turn only if there may be many.
-func (a *API) tailPage(ctx context.Context, f *search.Filter, log *eventlog.Log, q store.EventQuery, many bool) (*store.EventPage, error) {
+func (a *API) tailPage(ctx context.Context, f *search.Filter, log *eventrecorder.Log, q eventlog.Query, many bool) (*eventlog.Page, error) {
 	if many {
 		return a.page(ctx, f.Who, log, q)
 	}
@@ -127,7 +127,7 @@ func (a *API) tailPage(ctx context.Context, f *search.Filter, log *eventlog.Log,
 // newest returns up to count of the newest events through upTo; fewer if they are large or slow to
 // find. If there is none, the cursor is rounded down to a millisecond, because the exact time of a
 // hidden event must not leak.
-func (a *API) newest(ctx context.Context, f *search.Filter, log *eventlog.Log, upTo model.EventKey, count int) (*apiv1.TailResponse, error) {
+func (a *API) newest(ctx context.Context, f *search.Filter, log *eventrecorder.Log, upTo model.EventKey, count int) (*apiv1.TailResponse, error) {
 	const precision = model.Time(time.Millisecond)
 	roundedKey := model.EventKeyAt(upTo.Time() / precision * precision)
 	q := f.Query()

@@ -11,7 +11,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/serving/broker/engine"
 	"banyan/server/internal/serving/broker/journal"
 	"banyan/store"
@@ -141,7 +141,7 @@ func (d *disk) Write(ctx context.Context, changes []byte, whole bool) error {
 
 // CheckSpace implements engine.Disk.
 func (d *disk) CheckSpace() error {
-	if free, size, reserve := eventlog.DiskRoom(d.storage.env.Dir); size > 0 && free < reserve {
+	if free, size, reserve := eventrecorder.DiskRoom(d.storage.env.Dir); size > 0 && free < reserve {
 		return model.Errorf(model.KindExhausted, "the last %d MB of the node's disk are reserved for alerts and settings", reserve/1e6)
 	}
 	return nil

@@ -22,7 +22,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/router"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/federation/links"
 	"banyan/server/internal/federation/withdrawal"
 	"banyan/server/internal/timeseries/history/archive"
@@ -203,7 +203,7 @@ func (h *History) observe(changed []tree.Context, removed []tree.Tombstone) {
 // writable stops history on a full disk before events stop, which in turn leave a reserve for alerts
 // and settings.
 func (h *History) writable() error {
-	if free, size, reserve := eventlog.DiskRoom(h.cfg.Dir); size > 0 && free < reserve*3/2 {
+	if free, size, reserve := eventrecorder.DiskRoom(h.cfg.Dir); size > 0 && free < reserve*3/2 {
 		return model.Errorf(model.KindExhausted, "the disk is nearly full, and its last %d MB are reserved for events, alerts and settings", reserve*3/2/1e6)
 	}
 	return nil

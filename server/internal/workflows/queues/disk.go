@@ -9,7 +9,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/workflows/queues/fifo"
 	"banyan/store"
 )
@@ -110,7 +110,7 @@ func (d *disk) bodies(ctx context.Context, messages []fifo.Message, visit func(m
 // checkSpace refuses new messages while they would use the part of the disk that is reserved for
 // alerts and settings. Taking and acknowledging go on.
 func (d *disk) checkSpace() error {
-	if free, size, reserve := eventlog.DiskRoom(d.env.Dir); size > 0 && free < reserve {
+	if free, size, reserve := eventrecorder.DiskRoom(d.env.Dir); size > 0 && free < reserve {
 		return &model.Error{
 			Kind: model.KindExhausted, Remedy: "free some disk space",
 			Detail: fmt.Sprintf("the node's disk has %d MB left, and the last %d MB are reserved for alerts and settings", free/1e6, reserve/1e6),

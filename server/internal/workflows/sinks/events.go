@@ -12,7 +12,7 @@ import (
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/events/search"
 	"banyan/server/internal/workflows/sinks/destination"
-	"banyan/store"
+	"banyan/store/eventlog"
 	"banyan/tree"
 )
 
@@ -49,8 +49,8 @@ func (r *runner) sendEvents(ctx context.Context) (more bool, err error) {
 
 // advance reads the next events, and counts those that were lost. Keys do not reveal a gap, so it
 // compares the number of events that it has seen with the numbers that the log has held and deleted.
-func (p *position) advance(ctx context.Context, log *store.EventLog, now model.Time) ([]model.KeptEvent, error) {
-	page, err := log.Read(ctx, store.EventQuery{After: p.Key, Limit: batchEvents, Bytes: batchBytes})
+func (p *position) advance(ctx context.Context, log *eventlog.Log, now model.Time) ([]model.KeptEvent, error) {
+	page, err := log.Read(ctx, eventlog.Query{After: p.Key, Limit: batchEvents, Bytes: batchBytes})
 	if err != nil {
 		return nil, err
 	}

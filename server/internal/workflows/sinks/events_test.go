@@ -8,6 +8,7 @@ import (
 	"banyan/internal/needs"
 	"banyan/model"
 	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // TestEveryEventIsReadOrCounted lets a reader fall behind retention, again and again.
@@ -22,7 +23,7 @@ func TestEveryEventIsReadOrCounted(t *testing.T) {
 	s, err := store.Open(t.Context(), store.Config{Dir: t.TempDir(), Node: model.NodeID{1}, Name: "test"})
 	check(err)
 	defer s.Close()
-	log, err := s.OpenEvents(t.Context(), store.EventLogConfig{})
+	log, err := eventlog.Open(t.Context(), s, eventlog.Config{})
 	check(err)
 	defer log.Close()
 	now := model.TimeOf(time.Now())
@@ -33,9 +34,9 @@ func TestEveryEventIsReadOrCounted(t *testing.T) {
 			for i := range events {
 				events[i] = model.Event{Context: s.NewID(), Name: "message", Severity: model.SeverityInfo, Message: strings.Repeat("x", 10_000)}
 			}
-			_, err := log.Write([]*store.Recording{{Arrived: now, Events: events}})
+			_, err := log.Write([]*eventlog.Recording{{Arrived: now, Events: events}})
 			check(err)
-			check(log.Tend(t.Context(), now, store.Retention{Bytes: 8 << 20}))
+			check(log.Tend(t.Context(), now, eventlog.Retention{Bytes: 8 << 20}))
 			written += len(events)
 		}
 	}

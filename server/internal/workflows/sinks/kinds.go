@@ -14,7 +14,7 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/runas"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/events/search"
 	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/workflows/sinks/destination"
@@ -188,7 +188,7 @@ func serverOf(get settings) destination.Server {
 // writable refuses further files before they use up the space for the node's own data, which may be
 // on the same disk.
 func writable(dir string) error {
-	if free, size, reserve := eventlog.DiskRoom(dir); size > 0 && free < 2*reserve {
+	if free, size, reserve := eventrecorder.DiskRoom(dir); size > 0 && free < 2*reserve {
 		return model.Errorf(model.KindExhausted, "the disk of %s is nearly full: its last %d MB are left free", dir, 2*reserve/1e6)
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 
 	"banyan/model"
 	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // space holds one record for each sink, under its ID. Records are replicated in a cluster.
@@ -93,7 +94,7 @@ func (r *runner) logName() model.Log {
 }
 
 // log is the event log that the sink reads; nil if it sends history.
-func (r *runner) log() *store.EventLog {
+func (r *runner) log() *eventlog.Log {
 	if r.context.SettingNamed("data").Text() == dataHistory {
 		return nil
 	}

@@ -15,7 +15,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/runas"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/events/search"
 	"banyan/server/internal/timeseries/history"
 	"banyan/store"
@@ -28,7 +28,7 @@ var root = model.MustPath("/sinks")
 type Config struct {
 	controller.Env
 	Router   *router.Router
-	Logs     *eventlog.Logs
+	Logs     *eventrecorder.Logs
 	Searcher *search.Searcher
 	History  *history.History
 }

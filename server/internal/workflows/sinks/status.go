@@ -7,7 +7,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/core/controller"
-	"banyan/store"
+	"banyan/store/eventlog"
 	"banyan/tree"
 )
 
@@ -117,7 +117,7 @@ func (r *runner) measure(ctx context.Context, p *position, now model.Time) (lag,
 	if err != nil {
 		return lag, pending
 	}
-	oldest, err := log.Read(ctx, store.EventQuery{After: p.Key, Limit: 1})
+	oldest, err := log.Read(ctx, eventlog.Query{After: p.Key, Limit: 1})
 	if err != nil {
 		return lag, pending
 	}

@@ -15,7 +15,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/workflows/tasks/script"
 	"banyan/tree"
 )
@@ -182,7 +182,7 @@ func (h *host) call(ctx context.Context, address string, given script.Record) (a
 }
 
 // nodeEvents lists the names of events that a script must not imitate, besides those of alerts.
-var nodeEvents = []string{eventlog.EventAct, eventFailed, "incident", "incident_end", "gap", "quarantine_settled", "state"}
+var nodeEvents = []string{eventrecorder.EventAct, eventFailed, "incident", "incident_end", "gap", "quarantine_settled", "state"}
 
 // emit stores an event of the task. Arguments other than name, severity and source become fields.
 func (h *host) emit(ctx context.Context, message string, given script.Record) (a script.Answer, err error) {

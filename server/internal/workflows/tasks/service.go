@@ -17,7 +17,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/runas"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/query"
 	"banyan/tree"
@@ -35,7 +35,7 @@ var root = model.MustPath("/tasks")
 type Config struct {
 	controller.Env
 	Router  *router.Router
-	Logs    *eventlog.Logs
+	Logs    *eventrecorder.Logs
 	History *history.History
 	Query   *query.Engine
 	Alerts  *alerts.Service

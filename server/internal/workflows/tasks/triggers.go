@@ -17,8 +17,9 @@ import (
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 const (
@@ -121,8 +122,8 @@ func (t *task) triggerByEvents(ctx context.Context, d *definition, when *conditi
 	if err != nil {
 		return after, err
 	}
-	page, err := t.s.cfg.Logs.All[logName].Kept.Read(ctx, store.EventQuery{After: after, Bytes: 1 << 20, Wanted: func(e *model.KeptEvent) bool {
-		return e.Context != t.id && e.Name != eventlog.EventAct && when.MayHold(e.Severity)
+	page, err := t.s.cfg.Logs.All[logName].Kept.Read(ctx, eventlog.Query{After: after, Bytes: 1 << 20, Wanted: func(e *model.KeptEvent) bool {
+		return e.Context != t.id && e.Name != eventrecorder.EventAct && when.MayHold(e.Severity)
 	}})
 	if err != nil {
 		return after, err

@@ -21,8 +21,9 @@ import (
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // Appender appends events to a node's logs.
@@ -66,7 +67,7 @@ type receipts struct {
 // slotID names a slot's mark. No context has such an ID.
 func slotID(slot int) model.ContextID { return model.ContextID{Number: uint64(slot) + 1} }
 
-func (a *Appender) receiptsOf(log *eventlog.Log) *receipts {
+func (a *Appender) receiptsOf(log *eventrecorder.Log) *receipts {
 	r := &a.receipts[log.Of]
 	r.load.Do(func() {
 		r.free = make(chan int, receiptSlots)
@@ -123,10 +124,10 @@ func KeyOf(header http.Header) Key { return Key{text: header.Get("Idempotency-Ke
 // Append stores events of a context. With a key, a repeated request is not stored again. Events
 // without a source get sender, which is not part of the request's identity: a retry may come from
 // another address.
-func (a *Appender) Append(ctx context.Context, log *eventlog.Log, contextID model.ContextID, events []model.Event, sender string, key Key) (Outcome, error) {
+func (a *Appender) Append(ctx context.Context, log *eventrecorder.Log, contextID model.ContextID, events []model.Event, sender string, key Key) (Outcome, error) {
 	var digest [sha256.Size]byte
 	if key.text != "" {
-		content, err := (&store.Recording{Log: log.Of, Events: events, MarkOf: contextID, Mark: []byte{}}).Marshal()
+		content, err := (&eventlog.Recording{Log: log.Of, Events: events, MarkOf: contextID, Mark: []byte{}}).Marshal()
 		if err != nil {
 			return Outcome{}, model.Errorf(model.KindInvalid, "the events cannot be encoded: %w", err)
 		}
@@ -163,7 +164,7 @@ func (a *Appender) Append(ctx context.Context, log *eventlog.Log, contextID mode
 
 // earlierReceipt returns nil for a new request. It looks at the slots first, because a receipt
 // leaves them only after node.db has it.
-func (a *Appender) earlierReceipt(ctx context.Context, log *eventlog.Log, id store.RequestID) (*receipt, error) {
+func (a *Appender) earlierReceipt(ctx context.Context, log *eventrecorder.Log, id store.RequestID) (*receipt, error) {
 	inSlot := a.receiptsOf(log).find(id, model.TimeOf(a.env.Now()))
 	known, found, err := a.env.Store.Request(ctx, id)
 	if err != nil || !found {
@@ -176,7 +177,7 @@ func (a *Appender) earlierReceipt(ctx context.Context, log *eventlog.Log, id sto
 	return earlier, nil
 }
 
-func (a *Appender) appendWithReceipt(ctx context.Context, log *eventlog.Log, contextID model.ContextID, events []model.Event, r *receipt) (Outcome, error) {
+func (a *Appender) appendWithReceipt(ctx context.Context, log *eventrecorder.Log, contextID model.ContextID, events []model.Event, r *receipt) (Outcome, error) {
 	slots := a.receiptsOf(log)
 	var slot int
 	select {

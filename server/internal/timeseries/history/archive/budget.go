@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/timeseries/history/archive/disk"
 )
 
@@ -47,7 +47,7 @@ func (a *Archive) Budget() int64 {
 	if info, err := os.Stat(a.cfg.File); err == nil {
 		own += info.Size()
 	}
-	free, size, reserve := eventlog.DiskRoom(filepath.Dir(a.cfg.File))
+	free, size, reserve := eventrecorder.DiskRoom(filepath.Dir(a.cfg.File))
 	return budgetOfDisk(size, free-2*reserve, own)
 }
 

@@ -1,7 +1,0 @@
-package eventlog
-
-import "banyan/model"
-
-var form = model.Form{
-	{Setting: "max_bytes", Unit: "bytes"},
-}

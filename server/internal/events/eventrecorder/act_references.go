@@ -1,0 +1,53 @@
+package eventrecorder
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"banyan/model"
+	"banyan/store"
+)
+
+// pathArgument finds NAME=/PATH in the summary of an action.
+var pathArgument = regexp.MustCompile(`\b\w+=/\S*`)
+
+// splitReferences moves the references in an action's summary into fields named what_NAME. The
+// viewers of a context see its actions, and only a typed reference is hidden from those who may not
+// see its target.
+func splitReferences(schema *model.Schema, row *store.Audit) (what string, references []model.Argument) {
+	take := func(name, text string) string {
+		if !isReference(schema, row.Name, name) {
+			return text
+		}
+		field := "what_" + name
+		repeated := slices.ContainsFunc(references, func(a model.Argument) bool { return a.Name == field }) // inside a text
+		if to, err := model.ParseText(model.TypeRef, text); err == nil && !repeated && model.CheckName(field) == nil {
+			references = append(references, model.Argument{Name: field, Value: to})
+		}
+		return "(path)"
+	}
+
+	if strings.HasPrefix(row.What, "/") { // the value of a single setting
+		what = take(row.Name, row.What)
+		return what, references
+	}
+	what = pathArgument.ReplaceAllStringFunc(row.What, func(pair string) string {
+		name, text, _ := strings.Cut(pair, "=")
+		return name + "=" + take(name, text)
+	})
+	return what, references
+}
+
+// isReference reports whether a parameter of a function, or else a setting, is a reference.
+func isReference(schema *model.Schema, function, name string) bool {
+	if i := schema.FunctionIndex(function); i >= 0 {
+		for _, p := range schema.Functions[i].Parameters {
+			if p.Name == name {
+				return p.Type == model.TypeRef
+			}
+		}
+	}
+	i := schema.SettingIndex(name)
+	return i >= 0 && schema.Settings[i].Type == model.TypeRef
+}
