@@ -34,7 +34,7 @@ linters:
     staticcheck:
       checks:
         - all
-        # Package comments: the test in structure/ asks for them and for what they must say.
+        # Package comments: the test in tools/sourcetest asks for them and for what they must say.
         - -ST1000
         # The form of comments on exported names: whether a comment says
         # something true cannot be told from its first word.
@@ -53,7 +53,7 @@ linters:
     rules:
       # Recovery keys that users hold are X25519, and age cannot encrypt to one of those and to a
       # post-quantum key at once. Other keys would be a new format of backups.
-      - path: ^backup/
+      - path: ^store/backup/
         linters: [staticcheck]
         text: "SA1019: .*X25519"
 

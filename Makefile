@@ -220,7 +220,7 @@ lint: console-lint
 
 .PHONY: faults
 faults: ## inject each known bug and check that its test fails
-	@go test -count 1 -tags=sqlite_fts5,faults ./fault
+	@go test -count 1 -tags=sqlite_fts5,faults ./internal/fault
 	tools/planted-faults
 
 # Released commits that must stay compatible, the oldest first: 0.1.0, 0.2.0, 0.3.0, 0.4.0, 0.5.0 and 0.6.0.

@@ -3,7 +3,7 @@ package access
 import (
 	"slices"
 
-	"banyan/fault"
+	"banyan/internal/fault"
 	"banyan/model"
 )
 

@@ -9,7 +9,7 @@ import (
 	"net/http"
 	"path"
 
-	"banyan/internal/precompressed"
+	"banyan/internal/net/precompressed"
 )
 
 //go:embed dist

@@ -17,13 +17,13 @@ import (
 	"banyan/devices/http"
 	"banyan/devices/modbus"
 	"banyan/devices/ping"
+	"banyan/devices/profiles"
 	"banyan/devices/prometheus"
 	"banyan/devices/snmp"
 	"banyan/devices/sql"
 	"banyan/devices/tcp"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 var updateChecks = flag.Bool("update-checks", false, "rewrite the table in docs/reference/shipped-checks.md")

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/internal/capool"
+	"banyan/internal/net/capool"
 	"banyan/model"
 )
 

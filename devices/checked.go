@@ -1,6 +1,6 @@
 package devices
 
-import "banyan/profiles"
+import "banyan/devices/profiles"
 
 // Checked is a device that comes with checks, from its driver or its profiles.
 type Checked interface {

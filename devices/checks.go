@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // FixedChecks is a list of checks that never changes. A device that embeds it implements Checked.

@@ -1,8 +1,8 @@
 package devices
 
 import (
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // Checks returns the checks of a device; see Checked. A device that does not implement Checked has

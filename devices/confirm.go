@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"banyan/egress"
 	"banyan/internal/command"
+	"banyan/internal/net/egress"
 )
 
 // maxConfirmations limits how many commands of one device can await confirmation at once.

@@ -5,8 +5,8 @@ import (
 	"crypto/x509"
 	"slices"
 
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // FirstExpiryVariables returns the variables that describe the earliest-expiring certificate of

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/condition"
-	"banyan/internal/needs"
+	"banyan/devices/profiles"
+	"banyan/internal/condition"
+	"banyan/internal/testing/needs"
 	"banyan/model"
-	"banyan/profiles"
 
 	"go.yaml.in/yaml/v4"
 )
@@ -41,7 +41,7 @@ func eachScope(t *testing.T, visit func(p *profiles.Profile, table string, point
 
 // healthSources returns the sources in a profile's health section that read a table, or points.
 func healthSources(t *testing.T, p *profiles.Profile, table string) (sources []map[string]any) {
-	text, err := os.ReadFile("../profiles/shipped/" + p.Name + ".yaml")
+	text, err := os.ReadFile("profiles/shipped/" + p.Name + ".yaml")
 	var file struct{ Health map[string]any }
 	if err = cmp.Or(err, yaml.Unmarshal(text, &file)); err != nil {
 		t.Fatal(err)

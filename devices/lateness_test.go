@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // TestATenthThatHangsMakesNobodyLate checks that no poll is late when every tenth of 2,000 devices

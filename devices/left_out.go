@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"banyan/internal/clip"
+	"banyan/internal/text/clip"
 	"banyan/model"
 )
 

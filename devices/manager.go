@@ -14,7 +14,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"banyan/egress"
+	"banyan/internal/net/egress"
 	"banyan/model"
 )
 

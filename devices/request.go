@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"banyan/egress"
 	"banyan/internal/command"
+	"banyan/internal/net/egress"
 	"banyan/model"
 )
 

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"banyan/egress"
+	"banyan/internal/net/egress"
 	"banyan/model"
 )
 

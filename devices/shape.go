@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // Shaper is a device whose variables and functions depend on its settings, for example on a

@@ -3,7 +3,7 @@ package devices
 import (
 	"context"
 
-	"banyan/egress"
+	"banyan/internal/net/egress"
 )
 
 // Obligated is a Streamer that must carry out its Obligations even while it is suspended, because

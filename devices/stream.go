@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"banyan/egress"
 	"banyan/internal/backoff"
+	"banyan/internal/net/egress"
 )
 
 // retryBackoff spaces the restarts of a failing stream, and the attempts to store a schema. For a

@@ -5,12 +5,12 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/condition"
 	"banyan/devices/host"
+	"banyan/devices/profiles"
 	"banyan/devices/zabbix"
-	"banyan/internal/needs"
+	"banyan/internal/condition"
+	"banyan/internal/testing/needs"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // TestDriversAgreeOnWhatComesAndGoes gives the checks of Linux hosts the same mounts and interfaces.

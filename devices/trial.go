@@ -5,8 +5,8 @@ import (
 	"strings"
 	"sync"
 
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // Trial is the result of a test poll of a device that has no context; see Manager.Inspect.

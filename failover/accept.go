@@ -7,7 +7,7 @@ import (
 	"net"
 	"time"
 
-	"banyan/doorstep"
+	"banyan/internal/net/connlimit"
 )
 
 // serveMember handles a connection to the cluster listener.
@@ -31,7 +31,7 @@ func (g *Group) serveMember(ctx context.Context, raw net.Conn) {
 	case roster.byKey(conn.key) == nil:
 		err = send(conn, &reply{Stranger: roster.Index})
 	default:
-		doorstep.ConnOf(raw).LetIn()
+		connlimit.ConnOf(raw).LetIn()
 		handedOff, err = g.dispatch(ctx, conn, &q)
 	}
 	if err != nil && ctx.Err() == nil {

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"banyan/failover"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 )
 

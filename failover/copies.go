@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"banyan/durable"
 	"banyan/internal/backoff"
+	"banyan/internal/sys/atomicfile"
 	"banyan/store"
 )
 
@@ -128,13 +128,13 @@ func replaceCopy(from, to string) error {
 			return err
 		}
 	}
-	if err := durable.MakeDirs(filepath.Dir(to), 0o700); err != nil {
+	if err := atomicfile.MakeDirs(filepath.Dir(to), 0o700); err != nil {
 		return err
 	}
 	if err := os.Rename(from, to); err != nil {
 		return err
 	}
-	return durable.SyncDir(filepath.Dir(to))
+	return atomicfile.SyncDir(filepath.Dir(to))
 }
 
 // removeOthers deletes the copies of files that the leader no longer has.

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"banyan/fault/disk"
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/fault/disk"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 	"banyan/store/eventlog"
 )
 

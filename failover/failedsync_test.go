@@ -4,8 +4,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"banyan/fault/disk"
-	"banyan/internal/needs"
+	"banyan/internal/fault/disk"
+	"banyan/internal/testing/needs"
 )
 
 // TestRestartAfterAFailedFsync restarts a node on the same machine after a failed fsync of its log,

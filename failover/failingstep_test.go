@@ -10,9 +10,9 @@ import (
 	"syscall"
 	"testing"
 
-	"banyan/fault/disk"
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/fault/disk"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 )
 
 // failing fails the nth disk step of one kind in a process's run, and optionally all later ones.

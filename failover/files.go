@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"banyan/durable"
-	"banyan/internal/diskspace"
+	"banyan/internal/sys/atomicfile"
+	"banyan/internal/sys/diskspace"
 )
 
 // fileHeader precedes the bytes of a file. A header without a name ends a series of files.
@@ -94,7 +94,7 @@ func receiveFiles(conn net.Conn, dir string, done func(header *fileHeader, path 
 			return errBadMessage
 		}
 		path := filepath.Join(dir, header.Name)
-		if err := durable.MakeDirs(filepath.Dir(path), 0o700); err != nil {
+		if err := atomicfile.MakeDirs(filepath.Dir(path), 0o700); err != nil {
 			return err
 		}
 		if err := diskspace.Check(dir, header.Size, diskspace.ForAlerts); err != nil {
@@ -108,7 +108,7 @@ func receiveFiles(conn net.Conn, dir string, done func(header *fileHeader, path 
 		if err == nil {
 			err = os.Chtimes(path, header.Time, header.Time) // which marks the copy as current
 		}
-		if err = errors.Join(err, durable.Sync(file), file.Close(), durable.SyncDir(filepath.Dir(path))); err != nil {
+		if err = errors.Join(err, atomicfile.Sync(file), file.Close(), atomicfile.SyncDir(filepath.Dir(path))); err != nil {
 			return err
 		}
 		if err := done(&header, path); err != nil {
@@ -125,5 +125,5 @@ func removeDatabase(name string) error {
 			return err
 		}
 	}
-	return durable.SyncDir(filepath.Dir(name))
+	return atomicfile.SyncDir(filepath.Dir(name))
 }

@@ -8,8 +8,8 @@ import (
 	"net/netip"
 	"time"
 
-	"banyan/doorstep"
 	"banyan/internal/backoff"
+	"banyan/internal/net/connlimit"
 )
 
 // Limits of client connections at a member.
@@ -81,7 +81,7 @@ func (g *Group) findLeader(memberCtx context.Context, listener string, client ne
 		}
 		attempt, stop := g.whileLeader(ctx, leader)
 		from := client.RemoteAddr()
-		forward := &request{Kind: kindForward, Listener: listener, From: from.String(), Proxied: doorstep.IsProxied(from)}
+		forward := &request{Kind: kindForward, Listener: listener, From: from.String(), Proxied: connlimit.IsProxied(from)}
 		upstream, _, _ = g.network.call(attempt, leader, forward)
 		stop()
 		<-g.dialling
@@ -100,7 +100,7 @@ func (g *Group) serveForwarded(ctx context.Context, conn *memberConn, q *request
 	}
 	var from net.Addr = net.TCPAddrFromAddrPort(client)
 	if q.Proxied {
-		from = doorstep.ProxiedAddr{Addr: from}
+		from = connlimit.ProxiedAddr{Addr: from}
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, holdTimeout)

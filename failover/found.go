@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"time"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/store"
 
@@ -128,7 +128,7 @@ func Recover(ctx context.Context, cfg store.Config, apply bool) (plan Recovery, 
 		return plan, err
 	}
 
-	if err := durable.Replace(r.path(recoveringFile), nil, 0o600); err != nil {
+	if err := atomicfile.Replace(r.path(recoveringFile), nil, 0o600); err != nil {
 		return plan, err
 	}
 	r.diverged.Store(nil) // its history is now the authoritative one

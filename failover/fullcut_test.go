@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"banyan/fault/disk"
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/fault/disk"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 )
 
 // TestPowerCutsOfAFullDisk alternates between a full disk and free space while writers retry, and

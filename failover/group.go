@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/doorstep"
+	"banyan/internal/net/connlimit"
 	"banyan/model"
 	"banyan/store"
 
@@ -271,7 +271,7 @@ func (g *Group) startWorkers(memberCtx context.Context, listener net.Listener) *
 		work.Go(func() { g.maintainLog(memberCtx, kind, g.cfg.Store.Now) })
 	}
 	work.Go(func() {
-		acceptAll(memberCtx, doorstep.New(listener, doorstep.Config{}), func(conn net.Conn) { g.serveMember(memberCtx, conn) })
+		acceptAll(memberCtx, connlimit.New(listener, connlimit.Config{}), func(conn net.Conn) { g.serveMember(memberCtx, conn) })
 	})
 	for name, l := range g.cfg.Listeners {
 		work.Go(func() { acceptAll(memberCtx, l, func(conn net.Conn) { g.route(memberCtx, name, conn) }) })

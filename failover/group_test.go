@@ -16,8 +16,8 @@ import (
 
 	"banyan/failover"
 	"banyan/failover/failovertest"
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/store"

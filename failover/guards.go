@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/store"
@@ -47,7 +47,7 @@ func removeMarker(dir string) error {
 	if err := os.Remove(filepath.Join(dir, markerFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return durable.SyncDir(dir)
+	return atomicfile.SyncDir(dir)
 }
 
 // recoverLost is Recover for a member that has lost Folder, and with it the log and the means to ask

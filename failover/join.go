@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"banyan/durable"
 	"banyan/internal/backoff"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/pki"
 )
@@ -167,7 +167,7 @@ func Join(ctx context.Context, dir, text string, m Member, listen string) (node 
 		return "", err
 	}
 	return welcome.Node, createFolder(dir, self, welcome.Roster, func(string) error {
-		if err := durable.Replace(filepath.Join(dir, pki.SecretFile), welcome.Secrets, 0o600); err != nil {
+		if err := atomicfile.Replace(filepath.Join(dir, pki.SecretFile), welcome.Secrets, 0o600); err != nil {
 			return err
 		}
 		return welcome.Roster.writeFiles(dir)

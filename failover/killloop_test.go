@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"banyan/failover/failovertest"
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 	"banyan/store"
 )

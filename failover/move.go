@@ -11,8 +11,8 @@ import (
 	"slices"
 	"sync"
 
-	"banyan/durable"
 	"banyan/internal/backoff"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/store"
 )
@@ -197,7 +197,7 @@ func (g *Group) storeMoves(left moves) error {
 	if err := os.RemoveAll(g.path(movesFile)); err != nil {
 		return err
 	}
-	return durable.SyncDir(g.path())
+	return atomicfile.SyncDir(g.path())
 }
 
 // serveMoved records the caller's new addresses. A member can move only itself.

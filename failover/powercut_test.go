@@ -12,9 +12,9 @@ import (
 	"testing"
 
 	"banyan/failover/failovertest"
-	"banyan/fault/disk"
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/fault/disk"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 )
 
 // lossy is a machine whose disk loses what was not fsynced, with the ledger of what was confirmed on it.

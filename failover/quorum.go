@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"banyan/fault"
+	"banyan/internal/fault"
 	"banyan/model"
 	"banyan/store"
 	"banyan/store/eventlog"

@@ -13,8 +13,8 @@ import (
 	"slices"
 	"time"
 
-	"banyan/durable"
 	"banyan/internal/backoff"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/store"
 )
@@ -164,7 +164,7 @@ func (r *replica) setAside(ctx context.Context) error {
 	}
 
 	aside := filepath.Join(r.dir, ReplacedFolder, filepath.Base(plan.Folder))
-	if err := durable.MakeDirs(aside, 0o700); err != nil {
+	if err := atomicfile.MakeDirs(aside, 0o700); err != nil {
 		return err
 	}
 	if err := os.RemoveAll(r.path(incomingFolder)); err != nil {
@@ -188,7 +188,7 @@ func (r *replica) setAside(ctx context.Context) error {
 		}
 	}
 
-	if err := errors.Join(durable.SyncDir(aside), durable.SyncDir(r.dir), durable.SyncDir(r.path())); err != nil {
+	if err := errors.Join(atomicfile.SyncDir(aside), atomicfile.SyncDir(r.dir), atomicfile.SyncDir(r.path())); err != nil {
 		return err
 	}
 	r.testHook("files set aside")
@@ -224,7 +224,7 @@ func (g *Group) finishRebuild(ctx context.Context, leader *Member) {
 		g.fail(err)
 		return
 	}
-	if err := errors.Join(os.Remove(g.path(rebuildFile)), durable.SyncDir(g.path())); err != nil {
+	if err := errors.Join(os.Remove(g.path(rebuildFile)), atomicfile.SyncDir(g.path())); err != nil {
 		g.fail(err)
 		return
 	}

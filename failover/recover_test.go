@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"banyan/failover"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 func TestRecoveryWarnsOfMembersThatMayServe(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"strconv"
 	"time"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/pki"
 
@@ -144,7 +144,7 @@ func (r *Roster) writeFiles(dir string) error {
 		if have, err := os.ReadFile(file); err == nil && bytes.Equal(have, content) {
 			continue
 		}
-		if err := durable.Replace(file, content, 0o600); err != nil {
+		if err := atomicfile.Replace(file, content, 0o600); err != nil {
 			return err
 		}
 	}
@@ -207,7 +207,7 @@ func saveJSON(file string, value any) error {
 	if err != nil {
 		return err
 	}
-	return durable.Replace(file, append(raw, '\n'), 0o600)
+	return atomicfile.Replace(file, append(raw, '\n'), 0o600)
 }
 
 // createFolder atomically turns a node's directory into a member's. fill adds further files.
@@ -216,7 +216,7 @@ func createFolder(dir string, self identity, roster *Roster, fill func(folder st
 	if err := os.RemoveAll(folder); err != nil {
 		return err
 	}
-	if err := durable.MakeDirs(folder, 0o700); err != nil {
+	if err := atomicfile.MakeDirs(folder, 0o700); err != nil {
 		return err
 	}
 	err := saveJSON(filepath.Join(folder, identityFile), self)
@@ -232,7 +232,7 @@ func createFolder(dir string, self identity, roster *Roster, fill func(folder st
 	if err != nil {
 		return errors.Join(err, os.RemoveAll(folder))
 	}
-	return durable.SyncDir(dir)
+	return atomicfile.SyncDir(dir)
 }
 
 // removeFolder atomically turns a member's directory into a single node's.
@@ -247,7 +247,7 @@ func removeFolder(dir string) error {
 	if err := os.Rename(filepath.Join(dir, Folder), old); err != nil {
 		return err
 	}
-	if err := durable.SyncDir(dir); err != nil {
+	if err := atomicfile.SyncDir(dir); err != nil {
 		return err
 	}
 	return os.RemoveAll(old)

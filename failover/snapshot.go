@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"banyan/durable"
 	"banyan/internal/backoff"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 
 	"github.com/hashicorp/raft"
@@ -172,7 +172,7 @@ func (g *Group) fetchSnapshot(ctx context.Context, meta *raft.SnapshotMeta) erro
 		return err
 	}
 
-	if err := durable.MakeDirs(incoming, 0o700); err != nil {
+	if err := atomicfile.MakeDirs(incoming, 0o700); err != nil {
 		return err
 	}
 	err = receiveFiles(conn, incoming, func(*fileHeader, string) error {
@@ -280,7 +280,7 @@ func discard(folder string) error {
 	if err := os.RemoveAll(folder); err != nil {
 		return err
 	}
-	return durable.SyncDir(filepath.Dir(folder))
+	return atomicfile.SyncDir(filepath.Dir(folder))
 }
 
 func (r *replica) installFiles(incoming string) error {
@@ -301,10 +301,10 @@ func (r *replica) installFiles(incoming string) error {
 		if err := os.Rename(from, to); err != nil {
 			return err
 		}
-		if err := durable.SyncDir(r.dir); err != nil {
+		if err := atomicfile.SyncDir(r.dir); err != nil {
 			return err
 		}
-		if err := durable.SyncDir(incoming); err != nil {
+		if err := atomicfile.SyncDir(incoming); err != nil {
 			return err
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/fault"
+	"banyan/internal/fault"
 	"banyan/model"
 	"banyan/store"
 	"banyan/store/eventlog"

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/aside"
+	"banyan/internal/sys/affinity"
 	"banyan/model"
 	"banyan/store"
 	"banyan/store/eventlog"
@@ -175,7 +175,7 @@ func (q *eventQueue) submit(ctx context.Context, r *recording) (model.Position, 
 func (l *eventWriter) run(ctx context.Context) error {
 	retention := time.NewTicker(retentionEvery)
 	defer retention.Stop()
-	var worker aside.Worker
+	var worker affinity.Worker
 	defer worker.Done()
 	for {
 		var group []*recording

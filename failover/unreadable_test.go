@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/fault/disk"
+	"banyan/internal/fault/disk"
 )
 
 // TestUnreadableDisk checks that a node whose database cannot be read refuses to start and blames the

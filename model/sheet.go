@@ -8,7 +8,7 @@ import (
 )
 
 // Sheet is a parsed CSV file, as saved by a spreadsheet or typed by hand. It is the only reader of
-// device lists and lookup tables; yamlfile/sheet converts workbooks and other encodings for it.
+// device lists and lookup tables; internal/text/sheet converts workbooks and other encodings for it.
 type Sheet struct {
 	Separator byte
 	Header    []Cell   // without empty cells at its end

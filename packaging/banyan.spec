@@ -59,6 +59,6 @@ fi
 %doc /usr/share/doc/banyan/clients
 %doc /usr/share/doc/banyan/devices
 %doc /usr/share/doc/banyan/docs
+%doc /usr/share/doc/banyan/internal
 %doc /usr/share/doc/banyan/packaging
 %doc /usr/share/doc/banyan/proto
-%doc /usr/share/doc/banyan/rest

@@ -7,7 +7,7 @@ import (
 	"banyan/proto/linkv1"
 )
 
-// Work is an estimate of the consumer's processing cost, in the unit of follow.Batch.Work. Frame
+// Work is an estimate of the consumer's processing cost, in the unit of subscription.Batch.Work. Frame
 // sizes are not used: delta-encoded samples are small but no cheaper to apply, and the size of
 // positions depends on hidden data.
 const (

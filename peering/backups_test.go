@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"banyan/internal/waittest"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/proto/linkv1"

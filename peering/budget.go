@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"banyan/fault"
 	"banyan/internal/backoff"
+	"banyan/internal/fault"
 	"banyan/model"
 	"banyan/proto"
 

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"

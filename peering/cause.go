@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"banyan/doorstep"
+	"banyan/internal/net/connlimit"
 	"banyan/model"
 	"banyan/pki"
 )
@@ -31,11 +31,11 @@ func (e *endpoint) cause() error {
 	if f := e.find(func(f *failure) bool { return errors.As(f.err, &webAnswer{}) }); f != nil {
 		return f.err
 	}
-	if e.find(answeredWith(doorstep.UnexpectedProxyHeader)) != nil {
+	if e.find(answeredWith(connlimit.UnexpectedProxyHeader)) != nil {
 		return plaintextRefusal("a load balancer sends the PROXY protocol to the other node, which does not expect it",
 			"add the balancer's address to listeners.proxy_protocol in the other node's configuration file, or turn that off on the balancer")
 	}
-	if e.find(answeredWith(doorstep.MissingProxyHeader)) != nil {
+	if e.find(answeredWith(connlimit.MissingProxyHeader)) != nil {
 		return plaintextRefusal("the other node expects the PROXY protocol on this connection, and got none",
 			"turn it on at the load balancer, or remove the sender from listeners.proxy_protocol in the other node's configuration file")
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/waittest"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/proto/linkv1"
 	"banyan/proto/modelv1"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/tree"
 )

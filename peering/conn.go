@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/fault"
+	"banyan/internal/fault"
 	"banyan/pki"
 	"banyan/proto"
 

@@ -4,11 +4,11 @@ import (
 	"slices"
 	"time"
 
-	"banyan/follow"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/delta"
 	"banyan/proto/linkv1"
+	"banyan/tree/subscription"
 )
 
 // Consumer is the state machine of the consumer's end of one session, and the counterpart of
@@ -33,7 +33,7 @@ type Consumer struct {
 	wantBulk          bool
 	stalled           bool
 	peerName          string
-	wanted            []follow.InterestRule
+	wanted            []subscription.InterestRule
 	wantedChanged     bool           // wanted must be sent to the provider
 	permit            *linkv1.Permit // waiting to be sent, or nil
 	needsComparison   bool           // a new session with a full comparison is needed
@@ -86,7 +86,7 @@ func NewConsumer(m *Mirror, link string, session []byte, beat time.Duration) *Co
 }
 
 // want requests new update rates if they have changed.
-func (c *Consumer) want(rules []follow.InterestRule) {
+func (c *Consumer) want(rules []subscription.InterestRule) {
 	if slices.EqualFunc(rules, c.wanted, sameRule) {
 		return
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/doorstep"
+	"banyan/internal/net/connlimit"
 	"banyan/model"
 	"banyan/pki"
 )
@@ -88,7 +88,7 @@ func (h *Hub) connectTo(ctx context.Context, plan dialPlan, config pki.Config) (
 	var authenticated *peerConn
 	s := dialSearch{hub: h, dialPlan: plan, config: config}
 	s.handshake = func(ctx context.Context, conn net.Conn, config pki.Config) (pki.Peer, error) {
-		secured, who, err := pki.Connect(ctx, doorstep.Gather(conn), config)
+		secured, who, err := pki.Connect(ctx, connlimit.Gather(conn), config)
 		if err != nil {
 			return who, err
 		}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"banyan/internal/waittest"
+	"banyan/internal/testing/waittest"
 	"banyan/pki"
 )
 

@@ -19,8 +19,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"banyan/doorstep"
-	"banyan/internal/needs"
+	"banyan/internal/net/connlimit"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/pki"
 
@@ -472,9 +472,9 @@ func TestCauseIsNamed(t *testing.T) {
 		"silence":            {fixed(silent), []string{"gets no answer, not even in small packets"}},
 		"plain HTTP":         {fixed(saying("HTTP/1.1 400 Bad Request\r\n")), []string{"plaintext, not TLS", "HTTP/1.1 400"}},
 		"a stray PROXY header": {
-			fixed(saying(doorstep.UnexpectedProxyHeader)), []string{"sends the PROXY protocol", "add the balancer's address to listeners.proxy_protocol"},
+			fixed(saying(connlimit.UnexpectedProxyHeader)), []string{"sends the PROXY protocol", "add the balancer's address to listeners.proxy_protocol"},
 		},
-		"a missing PROXY header": {fixed(saying(doorstep.MissingProxyHeader)), []string{"expects the PROXY protocol"}},
+		"a missing PROXY header": {fixed(saying(connlimit.MissingProxyHeader)), []string{"expects the PROXY protocol"}},
 		"another node behind an ingress": {
 			func(w *wan) box { return w.ingress(w.newNode("other", 0)) }, []string{"the node that answers is"},
 		},

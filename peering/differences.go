@@ -3,10 +3,10 @@ package peering
 import (
 	"time"
 
-	"banyan/follow"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/delta"
+	"banyan/tree/subscription"
 )
 
 const (
@@ -39,7 +39,7 @@ type differences struct {
 }
 
 // encode returns a batch as differences, or nil if it must be sent as it is.
-func (d *differences) encode(batch *follow.Batch, now model.Time) []byte {
+func (d *differences) encode(batch *subscription.Batch, now model.Time) []byte {
 	if d.limit == 0 || d.paused || d.flooded(batch.Samples, now) {
 		return nil
 	}

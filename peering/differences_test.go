@@ -5,11 +5,11 @@ import (
 	"testing"
 	"time"
 
-	"banyan/follow"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/delta"
 	"banyan/proto/linkv1"
+	"banyan/tree/subscription"
 
 	pb "google.golang.org/protobuf/proto"
 )
@@ -69,7 +69,7 @@ func TestWhichBatchesAreDifferences(t *testing.T) {
 	d, now := differences{limit: maxRemembered}, 100*second
 	sizeAfter := func(pause time.Duration, samples int) int {
 		now += model.Time(pause)
-		return len(d.encode(&follow.Batch{Encoded: s.Append(nil), Samples: samples}, now))
+		return len(d.encode(&subscription.Batch{Encoded: s.Append(nil), Samples: samples}, now))
 	}
 	whole := sizeAfter(0, 1)
 	for range 3 {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/fault"
+	"banyan/internal/fault"
 	"banyan/model"
 	"banyan/pki"
 )

@@ -7,17 +7,17 @@ import (
 	"testing"
 	"time"
 
-	"banyan/follow"
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/tree"
+	"banyan/tree/subscription"
 )
 
 // part is an export of what lies below a path.
 func (n *linked) part(name, root string) Export {
-	return Export{Name: name, View: follow.NewView(n.tree, model.MustPath(root), everything{})}
+	return Export{Name: name, View: subscription.NewView(n.tree, model.MustPath(root), everything{})}
 }
 
 // mounting is a mount of an export of another node.

@@ -5,11 +5,11 @@ import (
 	"strings"
 	"unicode"
 
-	"banyan/follow"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
 	"banyan/tree"
+	"banyan/tree/subscription"
 
 	pb "google.golang.org/protobuf/proto"
 )
@@ -78,7 +78,7 @@ func (b *deltaBuilder) schema(s *model.Schema) uint32 {
 	return i
 }
 
-func (b *deltaBuilder) define(e *follow.Entry) {
+func (b *deltaBuilder) define(e *subscription.Entry) {
 	c := &e.Context
 	d := &linkv1.Definition{
 		Origin: b.origin(c.ID.Node, c.ID.Epoch), Number: c.ID.Number,
@@ -93,7 +93,7 @@ func (b *deltaBuilder) define(e *follow.Entry) {
 	b.delta.Definitions = append(b.delta.Definitions, d)
 }
 
-func (b *deltaBuilder) remove(g *follow.Gone) {
+func (b *deltaBuilder) remove(g *subscription.Gone) {
 	b.bytes += 24 + len(g.Path.String())
 	b.delta.Removals = append(b.delta.Removals, &linkv1.Removal{
 		Origin: b.origin(g.ID.Node, g.ID.Epoch), Number: g.ID.Number, Change: g.Change, Path: g.Path.String(), Withdrawn: g.Withdrawn,
@@ -106,7 +106,7 @@ const chunkBindings = 8192
 // bindingsFrame encodes as many bindings from list as fit in a frame, and returns their count.
 // first is the number of bindings sent before. A large listing whose samples all arrive at once
 // needs several frames.
-func bindingsFrame(first int, list []follow.Binding) (b *linkv1.Bindings, count int) {
+func bindingsFrame(first int, list []subscription.Binding) (b *linkv1.Bindings, count int) {
 	b = &linkv1.Bindings{First: uint32(first)}
 	origins := make(map[originKey]uint32)
 	last, size := uint64(0), 0

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"banyan/follow"
 	"banyan/model"
 	"banyan/proto/linkv1"
 	"banyan/tree"
+	"banyan/tree/subscription"
 )
 
 // freshnessReporter tells a consumer how fresh the hops behind this node are. It reports at most
@@ -36,7 +36,7 @@ type visibility struct {
 const visibilityTTL = 10 * time.Second
 
 // next returns the frame to send, or nil.
-func (f *freshnessReporter) next(all []HopFreshness, view *follow.View, beat time.Duration, now, clock model.Time) *linkv1.Freshness {
+func (f *freshnessReporter) next(all []HopFreshness, view *subscription.View, beat time.Duration, now, clock model.Time) *linkv1.Freshness {
 	hops := f.visible(all, view, now)
 	elapsed := clock - f.reportedAt
 	if slices.EqualFunc(hops, f.reported, func(h, reported HopFreshness) bool { return h.matchesReport(&reported, elapsed, beat) }) {
@@ -51,7 +51,7 @@ func (f *freshnessReporter) next(all []HopFreshness, view *follow.View, beat tim
 }
 
 // visible returns the hops of which the view shows something, with paths relative to the view.
-func (f *freshnessReporter) visible(all []HopFreshness, view *follow.View, now model.Time) (hops []HopFreshness) {
+func (f *freshnessReporter) visible(all []HopFreshness, view *subscription.View, now model.Time) (hops []HopFreshness) {
 	shown := make(map[hopKey]visibility, len(all))
 	for _, h := range all {
 		at, below := h.Path, model.Root

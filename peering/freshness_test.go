@@ -5,11 +5,11 @@ import (
 	"testing"
 	"time"
 
-	"banyan/follow"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/proto/linkv1"
 	"banyan/tree"
+	"banyan/tree/subscription"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -44,7 +44,7 @@ func TestLaneLagIsSinceTheOldestHeadThatIsMissing(t *testing.T) {
 
 // freshNodes returns a tree with two mounted nodes, and a view with its own root that shows one of
 // them.
-func freshNodes(t *testing.T) (n *node, hops []HopFreshness, view *follow.View) {
+func freshNodes(t *testing.T) (n *node, hops []HopFreshness, view *subscription.View) {
 	t.Helper()
 	n = newNode("north")
 	berlin, secret, deep := tree.Hop{Node: model.NodeID{1}, Name: "berlin"}, tree.Hop{Node: model.NodeID{2}, Name: canary}, tree.Hop{Node: model.NodeID{3}, Name: "deep"}
@@ -64,7 +64,7 @@ func freshNodes(t *testing.T) (n *node, hops []HopFreshness, view *follow.View) 
 		hop.Path, hop.From, hop.To = model.MustPath(h.path), h.from, h.to
 		hops = append(hops, hop)
 	}
-	return n, hops, follow.NewView(n.tree, model.MustPath("/sites"), shownPart{key: "fresh"})
+	return n, hops, subscription.NewView(n.tree, model.MustPath("/sites"), shownPart{key: "fresh"})
 }
 
 // A consumer is sent the hops behind what it can see, with paths as it sees them, whenever they
@@ -107,7 +107,7 @@ func TestFreshnessIsToldOfWhatIsShown(t *testing.T) {
 		}
 		later(func(*HopFreshness) {})
 	}
-	deeper := new(freshnessReporter).next(hops, follow.NewView(n.tree, model.MustPath("/sites/berlin/x"), shownPart{key: "deeper"}), testBeat, now, now)
+	deeper := new(freshnessReporter).next(hops, subscription.NewView(n.tree, model.MustPath("/sites/berlin/x"), shownPart{key: "deeper"}), testBeat, now, now)
 	if len(deeper.GetHops()) != 2 || deeper.GetHops()[0].GetPath() != "/" || deeper.GetHops()[1].GetPath() != "/" {
 		t.Errorf("below a deeper root it is told of %v", deeper)
 	}

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"banyan/follow"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/tree"
+	"banyan/tree/subscription"
 
 	pb "google.golang.org/protobuf/proto"
 )
@@ -45,7 +45,7 @@ func TestNewViewConfirmsNothing(t *testing.T) {
 	want(t, hq, "/north/berlin/slow:load", "1 uncertain/stale")
 
 	upper.consumer.Cut()
-	north.view = follow.NewView(north.tree, model.Root, renamed{})
+	north.view = subscription.NewView(north.tree, model.Root, renamed{})
 	joinWatched(t, above, north, 300*second, func() {}) // the comparison is acknowledged before any sample is sent
 	want(t, hq, "/north/berlin/slow:load", "1 uncertain/stale")
 }
@@ -66,7 +66,7 @@ func TestValuesEndWithWhatTheyWereOf(t *testing.T) {
 		"another view": func(w *wire, m *Mirror, berlin *node) {
 			w.consumer.Cut()
 			berlin.renew("/a")
-			berlin.view = follow.NewView(berlin.tree, model.Root, renamed{})
+			berlin.view = subscription.NewView(berlin.tree, model.Root, renamed{})
 			join(w.t, m, berlin, 200*second)
 		},
 	} {
@@ -126,7 +126,7 @@ func TestNewViewForgetsWhatWasStale(t *testing.T) {
 		t.Fatalf("the path is stale by %q", o.Hop)
 	}
 	w.consumer.Cut()
-	berlin.view = follow.NewView(berlin.tree, model.MustPath("/sites"), everything{})
+	berlin.view = subscription.NewView(berlin.tree, model.MustPath("/sites"), everything{})
 	w = &wire{t: t, now: 200 * second, consumer: NewConsumer(m, "link", []byte("0123456789abcdef"), testBeat)}
 	w.provider = NewProvider(ProviderConfig{
 		Tree: berlin.tree, View: berlin.view, Node: berlin.hop.Node, Name: berlin.hop.Name, Epoch: berlin.epoch, Chain: berlin.chain, Beat: testBeat,
@@ -200,7 +200,7 @@ func TestHopOfWhatIsHiddenIsNotNamed(t *testing.T) {
 	put("/m/a", "open", shown)
 	put("/m/b", "closed", secret)
 	stale(secret) // as in a new view, before the contexts that it covers have arrived
-	north.view = follow.NewView(north.tree, model.Root, shownKind{kind: "open"})
+	north.view = subscription.NewView(north.tree, model.Root, shownKind{kind: "open"})
 	w := joinHeard(t, mirrorOf(hq, north, "/north"), north, 100*second, func(frame pb.Message) { heard = append(heard, fmt.Sprint(frame)) })
 	hop := func(want string) {
 		t.Helper()

@@ -6,11 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/follow"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
 	"banyan/tree"
+	"banyan/tree/subscription"
 
 	pb "google.golang.org/protobuf/proto"
 )
@@ -470,6 +470,6 @@ func FuzzProviderReceive(f *testing.F) {
 	})
 }
 
-func followView(n *node, s follow.Selection) *follow.View {
-	return follow.NewView(n.tree, model.Root, s)
+func followView(n *node, s subscription.Selection) *subscription.View {
+	return subscription.NewView(n.tree, model.Root, s)
 }

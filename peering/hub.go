@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/doorstep"
+	"banyan/internal/net/connlimit"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/proto"
@@ -31,7 +31,7 @@ type HubConfig struct {
 	// CertificateFor is as in pki.Config. Without it, peers whose clocks are far apart do not link.
 	CertificateFor func(peer time.Time) *tls.Certificate
 	// Frames rate-limits what other nodes send. If nil, the hub makes its own.
-	Frames *doorstep.Frames
+	Frames *connlimit.Frames
 	Logger hclog.Logger
 	// Beat is the heartbeat interval, default 2 s. A link counts as down after two intervals. A
 	// shorter one detects outages sooner, but may mistake a busy machine for an outage.
@@ -182,7 +182,7 @@ func NewHub(cfg HubConfig) *Hub {
 		cfg.Now = time.Now
 	}
 	if cfg.Frames == nil {
-		cfg.Frames = doorstep.NewFrames()
+		cfg.Frames = connlimit.NewFrames()
 	}
 	if cfg.Lines == nil {
 		cfg.Lines = noFaults{}

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"sync"
 
-	"banyan/doorstep"
 	"banyan/internal/backoff"
+	"banyan/internal/net/connlimit"
 	"banyan/model"
 	"banyan/pki"
 )
@@ -71,7 +71,7 @@ func (h *Hub) authenticate(ctx context.Context, conn net.Conn, transport string)
 	limiter, _ := conn.(Doorstep)
 	conn, join := h.cfg.Lines.Wrap(conn)
 	metered := &meteredConn{Conn: conn}
-	secured, who, err := pki.Accept(ctx, doorstep.Gather(metered), config)
+	secured, who, err := pki.Accept(ctx, connlimit.Gather(metered), config)
 	if err != nil {
 		h.recordRefusal(who, err) // already logged
 		return

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/waittest"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/tree"

@@ -6,25 +6,25 @@ import (
 	"slices"
 	"time"
 
-	"banyan/follow"
 	"banyan/model"
 	"banyan/proto/linkv1"
+	"banyan/tree/subscription"
 )
 
 // Demand is the requested update rate for every path of a tree, set per subtree or per context.
 // Demands combine so that each requester gets at least the rate it asked for.
 type Demand struct {
-	below map[model.Path]follow.Pace // rate per subtree; the nearest ancestor applies, and the root is always present
-	at    map[model.Path]follow.Pace // rate per single context
+	below map[model.Path]subscription.Pace // rate per subtree; the nearest ancestor applies, and the root is always present
+	at    map[model.Path]subscription.Pace // rate per single context
 }
 
 // NewDemand returns a demand with one rate for everything.
-func NewDemand(pace follow.Pace) *Demand {
-	return &Demand{below: map[model.Path]follow.Pace{model.Root: pace}, at: make(map[model.Path]follow.Pace)}
+func NewDemand(pace subscription.Pace) *Demand {
+	return &Demand{below: map[model.Path]subscription.Pace{model.Root: pace}, at: make(map[model.Path]subscription.Pace)}
 }
 
 // Of returns the rate requested for a context.
-func (d *Demand) Of(path model.Path) follow.Pace {
+func (d *Demand) Of(path model.Path) subscription.Pace {
 	if pace, exists := d.at[path]; exists {
 		return pace
 	}
@@ -32,7 +32,7 @@ func (d *Demand) Of(path model.Path) follow.Pace {
 }
 
 // ofBelow returns the default rate at and below a path.
-func (d *Demand) ofBelow(path model.Path) follow.Pace {
+func (d *Demand) ofBelow(path model.Path) subscription.Pace {
 	for {
 		if pace, exists := d.below[path]; exists {
 			return pace
@@ -44,16 +44,16 @@ func (d *Demand) ofBelow(path model.Path) follow.Pace {
 // Live reports whether every sample is requested everywhere.
 func (d *Demand) Live() bool {
 	return !slices.ContainsFunc(slices.Concat(slices.Collect(maps.Values(d.below)), slices.Collect(maps.Values(d.at))),
-		func(p follow.Pace) bool { return !p.Live() })
+		func(p subscription.Pace) bool { return !p.Live() })
 }
 
 // RaiseAt requests at least the given rate for one context.
-func (d *Demand) RaiseAt(path model.Path, pace follow.Pace) { d.at[path] = d.Of(path).Or(pace) }
+func (d *Demand) RaiseAt(path model.Path, pace subscription.Pace) { d.at[path] = d.Of(path).Or(pace) }
 
 // RaiseBelow requests at least the given rate at and below a path.
-func (d *Demand) RaiseBelow(path model.Path, pace follow.Pace) {
+func (d *Demand) RaiseBelow(path model.Path, pace subscription.Pace) {
 	d.below[path] = d.ofBelow(path)
-	for _, all := range []map[model.Path]follow.Pace{d.below, d.at} {
+	for _, all := range []map[model.Path]subscription.Pace{d.below, d.at} {
 		for p, has := range all {
 			if path.Contains(p) {
 				all[p] = has.Or(pace)
@@ -64,7 +64,7 @@ func (d *Demand) RaiseBelow(path model.Path, pace follow.Pace) {
 
 // Raise merges other into d, keeping the faster rate at each path.
 func (d *Demand) Raise(other *Demand) {
-	sum := NewDemand(follow.Pace{})
+	sum := NewDemand(subscription.Pace{})
 	for _, each := range []*Demand{d, other} {
 		for p := range each.below {
 			sum.below[p] = d.ofBelow(p).Or(other.ofBelow(p))
@@ -78,10 +78,10 @@ func (d *Demand) Raise(other *Demand) {
 
 // Within returns the demand restricted to the given subtrees. Nothing is requested elsewhere.
 func (d *Demand) Within(paths ...model.Path) *Demand {
-	ok := NewDemand(follow.Never)
+	ok := NewDemand(subscription.Never)
 	for _, root := range paths {
 		ok.below[root] = d.ofBelow(root)
-		d.each(root, func(p model.Path, pace follow.Pace) { ok.below[p] = pace }, func(p model.Path, pace follow.Pace) { ok.at[p] = pace })
+		d.each(root, func(p model.Path, pace subscription.Pace) { ok.below[p] = pace }, func(p model.Path, pace subscription.Pace) { ok.at[p] = pace })
 	}
 	return ok
 }
@@ -89,8 +89,8 @@ func (d *Demand) Within(paths ...model.Path) *Demand {
 // Below returns the demand at and below root, with paths relative to root.
 func (d *Demand) Below(root model.Path) *Demand {
 	seen := NewDemand(d.ofBelow(root))
-	move := func(to map[model.Path]follow.Pace) func(model.Path, follow.Pace) {
-		return func(p model.Path, pace follow.Pace) {
+	move := func(to map[model.Path]subscription.Pace) func(model.Path, subscription.Pace) {
+		return func(p model.Path, pace subscription.Pace) {
 			if below, inside := root.Below(p); inside {
 				to[below] = pace
 			}
@@ -102,9 +102,9 @@ func (d *Demand) Below(root model.Path) *Demand {
 
 // Under returns the demand with its paths moved under root. Nothing is requested elsewhere.
 func (d *Demand) Under(root model.Path) *Demand {
-	lifted := NewDemand(follow.Never)
-	move := func(to map[model.Path]follow.Pace) func(model.Path, follow.Pace) {
-		return func(p model.Path, pace follow.Pace) {
+	lifted := NewDemand(subscription.Never)
+	move := func(to map[model.Path]subscription.Pace) func(model.Path, subscription.Pace) {
+		return func(p model.Path, pace subscription.Pace) {
 			if path, err := root.Join(p); err == nil {
 				to[path] = pace
 			}
@@ -115,7 +115,7 @@ func (d *Demand) Under(root model.Path) *Demand {
 }
 
 // each visits the entries at and below root.
-func (d *Demand) each(root model.Path, below, at func(model.Path, follow.Pace)) {
+func (d *Demand) each(root model.Path, below, at func(model.Path, subscription.Pace)) {
 	for p, pace := range d.below {
 		if root.Contains(p) {
 			below(p, pace)
@@ -138,7 +138,7 @@ const (
 
 // Rules returns the demand as rules for a follower or provider, or nil if everything is live. Equal
 // demands give equal rules.
-func (d *Demand) Rules() []follow.InterestRule {
+func (d *Demand) Rules() []subscription.InterestRule {
 	if d.Live() {
 		return nil
 	}
@@ -146,14 +146,14 @@ func (d *Demand) Rules() []follow.InterestRule {
 	for d.simplify(); len(d.below)+len(d.at) > maxRules; d.simplify() {
 		d.merge()
 	}
-	var rules []follow.InterestRule
+	var rules []subscription.InterestRule
 	for _, p := range slices.SortedFunc(maps.Keys(d.below), byDepth) {
 		if pace := d.below[p]; !p.IsRoot() || !pace.Live() {
-			rules = append(rules, follow.InterestRule{Pattern: atAndBelow(p), Pace: pace})
+			rules = append(rules, subscription.InterestRule{Pattern: atAndBelow(p), Pace: pace})
 		}
 	}
 	for _, p := range slices.SortedFunc(maps.Keys(d.at), byDepth) {
-		rules = append(rules, follow.InterestRule{Pattern: model.MustPattern(p.String()), Pace: d.at[p]})
+		rules = append(rules, subscription.InterestRule{Pattern: model.MustPattern(p.String()), Pace: d.at[p]})
 	}
 	return rules
 }
@@ -175,12 +175,12 @@ func (d *Demand) simplify() {
 // merge moves the deepest entries up to their parents.
 func (d *Demand) merge() {
 	deepest := 0
-	for _, all := range []map[model.Path]follow.Pace{d.below, d.at} {
+	for _, all := range []map[model.Path]subscription.Pace{d.below, d.at} {
 		for p := range all {
 			deepest = max(deepest, p.Depth())
 		}
 	}
-	for _, all := range []map[model.Path]follow.Pace{d.at, d.below} {
+	for _, all := range []map[model.Path]subscription.Pace{d.at, d.below} {
 		for p, pace := range all {
 			if p.Depth() == deepest && !p.IsRoot() {
 				delete(all, p)
@@ -206,14 +206,14 @@ func atAndBelow(p model.Path) model.Pattern {
 
 // DemandOf converts rules to a demand. A pattern with * in the middle can only raise the rate, and
 // does so for everything below its literal prefix.
-func DemandOf(rules []follow.InterestRule) *Demand {
-	d := NewDemand(follow.Pace{})
+func DemandOf(rules []subscription.InterestRule) *Demand {
+	d := NewDemand(subscription.Pace{})
 	for _, r := range rules {
 		prefix := r.Pattern.Prefix()
 		switch {
 		case r.Pattern.Equal(atAndBelow(prefix)):
-			maps.DeleteFunc(d.below, func(p model.Path, _ follow.Pace) bool { return prefix.Contains(p) })
-			maps.DeleteFunc(d.at, func(p model.Path, _ follow.Pace) bool { return prefix.Contains(p) })
+			maps.DeleteFunc(d.below, func(p model.Path, _ subscription.Pace) bool { return prefix.Contains(p) })
+			maps.DeleteFunc(d.at, func(p model.Path, _ subscription.Pace) bool { return prefix.Contains(p) })
 			d.below[prefix] = r.Pace
 		case r.Pattern.String() == prefix.String():
 			d.at[prefix] = r.Pace
@@ -224,9 +224,11 @@ func DemandOf(rules []follow.InterestRule) *Demand {
 	return d
 }
 
-func sameRule(a, b follow.InterestRule) bool { return a.Pace == b.Pace && a.Pattern.Equal(b.Pattern) }
+func sameRule(a, b subscription.InterestRule) bool {
+	return a.Pace == b.Pace && a.Pattern.Equal(b.Pattern)
+}
 
-func interestFrame(rules []follow.InterestRule) *linkv1.Interest {
+func interestFrame(rules []subscription.InterestRule) *linkv1.Interest {
 	wire := &linkv1.Interest{}
 	for _, r := range rules {
 		wire.Rules = append(wire.Rules, &linkv1.InterestRule{
@@ -239,24 +241,24 @@ func interestFrame(rules []follow.InterestRule) *linkv1.Interest {
 // longestInterval is the slowest update rate other than never.
 const longestInterval = 366 * 24 * time.Hour
 
-func readInterest(wire *linkv1.Interest) ([]follow.InterestRule, error) {
+func readInterest(wire *linkv1.Interest) ([]subscription.InterestRule, error) {
 	if len(wire.GetRules()) > maxReceivedRules {
 		return nil, model.Errorf(model.KindExhausted, "received more than %d update rate rules", maxReceivedRules)
 	}
-	rules := make([]follow.InterestRule, 0, len(wire.GetRules()))
+	rules := make([]subscription.InterestRule, 0, len(wire.GetRules()))
 	for _, w := range wire.GetRules() {
 		pattern, err := model.ParsePattern(w.GetPattern())
 		if err != nil {
 			return nil, err
 		}
-		pace := follow.Pace{Interval: min(longestInterval, time.Duration(w.GetIntervalNanoseconds())), Deadband: w.GetDeadband()}
+		pace := subscription.Pace{Interval: min(longestInterval, time.Duration(w.GetIntervalNanoseconds())), Deadband: w.GetDeadband()}
 		if pace.Deadband < 0 || math.IsNaN(pace.Deadband) || math.IsInf(pace.Deadband, 0) {
 			return nil, model.Errorf(model.KindInvalid, "received a deadband of %v", pace.Deadband)
 		}
 		if pace.Interval < 0 {
-			pace = follow.Never
+			pace = subscription.Never
 		}
-		rules = append(rules, follow.InterestRule{Pattern: pattern, Pace: pace})
+		rules = append(rules, subscription.InterestRule{Pattern: pattern, Pace: pace})
 	}
 	return rules, nil
 }

@@ -5,13 +5,13 @@ import (
 	"testing"
 	"time"
 
-	"banyan/follow"
 	"banyan/model"
+	"banyan/tree/subscription"
 )
 
 // joinPaced starts a session with a requested update rate, and with each end's preferred heartbeat
 // interval.
-func joinPaced(t *testing.T, m *Mirror, of *node, now model.Time, rules []follow.InterestRule, consumerBeat, providerBeat time.Duration) *wire {
+func joinPaced(t *testing.T, m *Mirror, of *node, now model.Time, rules []subscription.InterestRule, consumerBeat, providerBeat time.Duration) *wire {
 	t.Helper()
 	m.Want(rules)
 	w := &wire{t: t, now: now, consumer: NewConsumer(m, "link", []byte("0123456789abcdef"), consumerBeat)}
@@ -23,8 +23,8 @@ func joinPaced(t *testing.T, m *Mirror, of *node, now model.Time, rules []follow
 	return w
 }
 
-func ruleOf(pattern string, pace follow.Pace) follow.InterestRule {
-	return follow.InterestRule{Pattern: model.MustPattern(pattern), Pace: pace}
+func ruleOf(pattern string, pace subscription.Pace) subscription.InterestRule {
+	return subscription.InterestRule{Pattern: model.MustPattern(pattern), Pace: pace}
 }
 
 // A link without subscribers carries heartbeats but no samples, stays up, and goes live as soon as
@@ -36,7 +36,7 @@ func TestNobodyLooks(t *testing.T) {
 		berlin.publish(fmt.Sprintf("/p%02d", i), 0, "x", 1)
 	}
 	m := mirrorOf(hq, berlin, "/berlin")
-	never := []follow.InterestRule{ruleOf("/**", follow.Never)}
+	never := []subscription.InterestRule{ruleOf("/**", subscription.Never)}
 	w := joinPaced(t, m, berlin, 100*second, never, time.Minute, testBeat)
 	told, bytes := w.samples, w.bytes
 	if told != 200 {
@@ -62,7 +62,7 @@ func TestNobodyLooks(t *testing.T) {
 	}
 	want(t, hq, "/berlin/p07:load", "0 good")
 
-	m.Want(append(never, ruleOf("/p07/**", follow.Pace{})))
+	m.Want(append(never, ruleOf("/p07/**", subscription.Pace{})))
 	w.settle()
 	want(t, hq, "/berlin/p07:load", "599 good")
 	want(t, hq, "/berlin/p08:load", "0 good")
@@ -90,7 +90,7 @@ func TestHeldBackSurvivesACut(t *testing.T) {
 	berlin.put("/a")
 	berlin.publish("/a", 1, "one", 1)
 	m := mirrorOf(hq, berlin, "/berlin")
-	slow := []follow.InterestRule{ruleOf("/**", follow.Pace{Interval: time.Hour})}
+	slow := []subscription.InterestRule{ruleOf("/**", subscription.Pace{Interval: time.Hour})}
 	w := joinPaced(t, m, berlin, 100*second, slow, testBeat, testBeat)
 	berlin.publish("/a", 2, "two", 2)
 	w.pass(testBeat)
@@ -149,21 +149,21 @@ func TestBeatIsAgreed(t *testing.T) {
 
 // A malicious update-rate request ends the session and costs nothing.
 func TestHostileInterest(t *testing.T) {
-	many := make([]follow.InterestRule, maxReceivedRules+1)
-	for name, rules := range map[string][]follow.InterestRule{
+	many := make([]subscription.InterestRule, maxReceivedRules+1)
+	for name, rules := range map[string][]subscription.InterestRule{
 		"too many":          many,
-		"negative deadband": {ruleOf("/**", follow.Pace{Deadband: -1})},
+		"negative deadband": {ruleOf("/**", subscription.Pace{Deadband: -1})},
 	} {
 		if _, err := readInterest(interestFrame(rules)); err == nil {
 			t.Errorf("%s: it is taken", name)
 		}
 	}
-	bad := interestFrame([]follow.InterestRule{ruleOf("/**", follow.Pace{})})
+	bad := interestFrame([]subscription.InterestRule{ruleOf("/**", subscription.Pace{})})
 	bad.Rules[0].Pattern = "/a//b"
 	if _, err := readInterest(bad); err == nil {
 		t.Error("a pattern that is none is taken")
 	}
-	far := interestFrame([]follow.InterestRule{ruleOf("/**", follow.Pace{Interval: 1<<63 - 1})})
+	far := interestFrame([]subscription.InterestRule{ruleOf("/**", subscription.Pace{Interval: 1<<63 - 1})})
 	rules, err := readInterest(far)
 	if err != nil || rules[0].Pace.Interval != longestInterval {
 		t.Errorf("an interval without end is taken as %v, %v", rules, err)

@@ -7,18 +7,18 @@ import (
 	"testing"
 	"time"
 
-	"banyan/follow"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
+	"banyan/tree/subscription"
 )
 
 // drawnDemand is a random demand with its expected meaning for each path.
 type drawnDemand struct {
 	*Demand
-	means map[model.Path]follow.Pace
+	means map[model.Path]subscription.Pace
 }
 
-var drawnPaces = []follow.Pace{{}, follow.Never, {Interval: time.Second}, {Interval: time.Minute}, {Deadband: 2}, {Interval: time.Second, Deadband: 5}}
+var drawnPaces = []subscription.Pace{{}, subscription.Never, {Interval: time.Second}, {Interval: time.Minute}, {Deadband: 2}, {Interval: time.Second, Deadband: 5}}
 
 func drawnPaths() (paths []model.Path) {
 	paths = append(paths, model.Root)
@@ -34,7 +34,7 @@ func drawnPaths() (paths []model.Path) {
 func drawDemand(r *rand.Rand) drawnDemand {
 	paths := drawnPaths()
 	base := drawnPaces[r.IntN(len(drawnPaces))]
-	d := drawnDemand{NewDemand(base), make(map[model.Path]follow.Pace)}
+	d := drawnDemand{NewDemand(base), make(map[model.Path]subscription.Pace)}
 	for _, p := range paths {
 		d.means[p] = base
 	}
@@ -88,13 +88,13 @@ func TestDemandsAddUp(t *testing.T) {
 				t.Fatalf("seed %d: from %s %s is wanted at %v, not %v", seed, root, below, seen.Of(below), want)
 			}
 			if !root.Contains(p) && !model.MustPath("/a/a").Contains(p) {
-				want = follow.Never
+				want = subscription.Never
 			}
 			if got := within.Of(p); got != want {
 				t.Fatalf("seed %d: within %s %s is wanted at %v, not %v", seed, root, p, got, want)
 			}
 			lifted, _ := root.Join(p)
-			if under := one.Under(root); under.Of(lifted) != one.means[p] || under.Of(model.MustPath("/else")) != follow.Never {
+			if under := one.Under(root); under.Of(lifted) != one.means[p] || under.Of(model.MustPath("/else")) != subscription.Never {
 				t.Fatalf("seed %d: under %s %s is wanted at %v, not %v", seed, root, p, under.Of(lifted), one.means[p])
 			}
 		}
@@ -107,7 +107,7 @@ func TestDemandsAddUp(t *testing.T) {
 	}
 }
 
-func lastMatch(rules []follow.InterestRule, p model.Path) (pace follow.Pace) {
+func lastMatch(rules []subscription.InterestRule, p model.Path) (pace subscription.Pace) {
 	for _, r := range rules {
 		if r.Pattern.Matches(p) {
 			pace = r.Pace
@@ -119,14 +119,14 @@ func lastMatch(rules []follow.InterestRule, p model.Path) (pace follow.Pace) {
 // Rules beyond the limit are merged into their ancestors, deterministically, and nothing is sent less
 // often than requested.
 func TestManyRulesAreMerged(t *testing.T) {
-	d := NewDemand(follow.Never)
+	d := NewDemand(subscription.Never)
 	var paths []model.Path
 	for i := range 1000 {
 		p := model.MustPath(fmt.Sprintf("/site/s%03d/d%d/x", i%100, i/100))
 		paths = append(paths, p)
-		d.RaiseAt(p, follow.Pace{Interval: time.Duration(1+i%3) * time.Second})
+		d.RaiseAt(p, subscription.Pace{Interval: time.Duration(1+i%3) * time.Second})
 	}
-	d.RaiseBelow(model.MustPath("/other"), follow.Pace{})
+	d.RaiseBelow(model.MustPath("/other"), subscription.Pace{})
 	rules := d.Rules()
 	if len(rules) > maxRules || len(rules) < 2 {
 		t.Fatalf("%d rules", len(rules))
@@ -136,7 +136,7 @@ func TestManyRulesAreMerged(t *testing.T) {
 			t.Errorf("%s is told at %v and wanted at %v", p, got, want)
 		}
 	}
-	if got := lastMatch(rules, model.MustPath("/elsewhere")); got != follow.Never {
+	if got := lastMatch(rules, model.MustPath("/elsewhere")); got != subscription.Never {
 		t.Errorf("what nobody wants is told at %v", got)
 	}
 	if !slices.EqualFunc(rules, d.Rules(), sameRule) {

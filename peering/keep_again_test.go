@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"banyan/internal/waittest"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 )
 

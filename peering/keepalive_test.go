@@ -6,8 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 
 	"github.com/hashicorp/go-hclog"

@@ -7,10 +7,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/follow"
 	"banyan/internal/backoff"
 	"banyan/model"
 	"banyan/pki"
+	"banyan/tree/subscription"
 )
 
 // LinkConfig configures a link. Any change restarts the link, except that exports and mounts are
@@ -44,7 +44,7 @@ type LinkConfig struct {
 // Export is one view that a provider offers over a link.
 type Export struct {
 	Name string
-	View *follow.View // nil while the export is unusable
+	View *subscription.View // nil while the export is unusable
 }
 
 // Mount is where a consumer attaches one of the provider's exports.

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"banyan/fault"
 	"banyan/internal/backoff"
+	"banyan/internal/fault"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/proto"

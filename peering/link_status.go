@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"banyan/follow"
 	"banyan/model"
 	"banyan/pki"
+	"banyan/tree/subscription"
 )
 
 // State is the state of a link or of one of its feeds.
@@ -72,9 +72,9 @@ type FeedStatus struct {
 	Interval time.Duration // mount only: minimum time between samples; 0 live, negative never
 	Contexts int
 	Loop     string
-	Refused  string                // consumer only: rejected nodes behind the provider, with reasons
-	Beat     time.Duration         // heartbeat interval; an outage is detected after two
-	Wanted   []follow.InterestRule // consumer only: requested update rates; read-only
+	Refused  string                      // consumer only: rejected nodes behind the provider, with reasons
+	Beat     time.Duration               // heartbeat interval; an outage is detected after two
+	Wanted   []subscription.InterestRule // consumer only: requested update rates; read-only
 }
 
 // name returns the name that distinguishes the feed from others on the link.

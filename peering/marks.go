@@ -4,8 +4,8 @@ import (
 	"sort"
 	"sync"
 
-	"banyan/follow"
 	"banyan/model"
+	"banyan/tree/subscription"
 )
 
 // Marks maps positions in the sample ring to the numbers sent to one consumer. Raw positions also
@@ -132,7 +132,7 @@ func (m *Marks) numberBetween(at int, position uint64) (uint64, error) {
 //
 // A new limit at or before at gets a fresh number, returned as passed, which must be sent next.
 // Reusing the last number would reveal whether hidden samples lie in between.
-func (m *Marks) numberLimits(stale []follow.Stale, through, at, reached uint64) (numbers []uint64, passed uint64, err error) {
+func (m *Marks) numberLimits(stale []subscription.Stale, through, at, reached uint64) (numbers []uint64, passed uint64, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	numbers = make([]uint64, len(stale))
@@ -164,7 +164,7 @@ func (m *Marks) numberLimits(stale []follow.Stale, through, at, reached uint64) 
 // byPosition returns the indexes of markers in the order in which a follower at a position reaches
 // them. They are numbered in that order, because a new number has a large gap after it and a small
 // one before.
-func byPosition(stale []follow.Stale, at uint64) []int {
+func byPosition(stale []subscription.Stale, at uint64) []int {
 	order := make([]int, len(stale))
 	for i := range order {
 		order[i] = i

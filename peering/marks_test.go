@@ -4,16 +4,16 @@ import (
 	"fmt"
 	"testing"
 
-	"banyan/follow"
 	"banyan/model"
+	"banyan/tree/subscription"
 )
 
 // A region sends all values again to a consumer that has crashed. Its sites have restarted, in any order.
 func TestManyRestartedSitesAreNumberedInOrder(t *testing.T) {
 	const sites = 1000
-	var stale []follow.Stale
+	var stale []subscription.Stale
 	for i := range uint64(sites) {
-		stale = append(stale, follow.Stale{Path: model.MustPath(fmt.Sprint("/s", i)), Before: 10 * (sites - i)})
+		stale = append(stale, subscription.Stale{Path: model.MustPath(fmt.Sprint("/s", i)), Before: 10 * (sites - i)})
 	}
 
 	m := NewMarks()

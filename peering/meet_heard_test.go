@@ -3,7 +3,7 @@ package peering
 import (
 	"testing"
 
-	"banyan/internal/waittest"
+	"banyan/internal/testing/waittest"
 )
 
 // TestShortSessionIsRemembered checks that a session that starts and ends between two status checks

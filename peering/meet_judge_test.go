@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 )
 

@@ -3,7 +3,7 @@ package peering
 import (
 	"fmt"
 
-	"banyan/fault"
+	"banyan/internal/fault"
 	"banyan/model"
 	"banyan/tree"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"

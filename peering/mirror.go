@@ -4,9 +4,9 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"banyan/follow"
 	"banyan/model"
 	"banyan/tree"
+	"banyan/tree/subscription"
 )
 
 // Place is a mirror's position in its provider's streams. Samples and Bindings are valid only
@@ -107,7 +107,7 @@ type Mirror struct {
 	loop        string                     // route of the last context refused as a loop
 	stale       staleness
 	remoteHops  remoteHops // safe for concurrent use
-	wanted      atomic.Pointer[[]follow.InterestRule]
+	wanted      atomic.Pointer[[]subscription.InterestRule]
 	wakeLink    atomic.Pointer[func()] // wakes the link after Want or Allow
 	losses      atomic.Uint64
 	revoked     atomic.Uint32 // a revocation
@@ -133,7 +133,7 @@ type mirrored struct {
 	slots   tree.SlotRun
 	key     uint32
 	defined uint64    // change number of the definition that key is for; 0 if from an earlier session
-	content uint64    // follow.Content hash as received
+	content uint64    // subscription.Content hash as received
 	change  uint64    // the provider's change number
 	next    *mirrored // same context at another path
 	cost    int64     // estimated memory of this context; see memoryUse
@@ -177,7 +177,7 @@ func NewMirror(cfg MirrorConfig, rows []Row, place Place) *Mirror {
 
 // Want sets the requested update rates, by path below the mount, for the current and future
 // sessions. It is safe for concurrent use.
-func (m *Mirror) Want(rules []follow.InterestRule) {
+func (m *Mirror) Want(rules []subscription.InterestRule) {
 	if !slices.EqualFunc(rules, m.Wanted(), sameRule) {
 		m.wanted.Store(&rules)
 		m.wake()
@@ -194,7 +194,7 @@ func (m *Mirror) wake() {
 }
 
 // Wanted returns the rules last passed to Want.
-func (m *Mirror) Wanted() []follow.InterestRule {
+func (m *Mirror) Wanted() []subscription.InterestRule {
 	if rules := m.wanted.Load(); rules != nil {
 		return *rules
 	}

@@ -1,7 +1,7 @@
 package peering
 
 import (
-	"banyan/fault"
+	"banyan/internal/fault"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"

@@ -1,10 +1,10 @@
 package peering
 
 import (
-	"banyan/follow"
 	"banyan/model"
 	"banyan/proto/linkv1"
 	"banyan/tree"
+	"banyan/tree/subscription"
 	"container/heap"
 	"slices"
 )
@@ -155,13 +155,13 @@ func (m *Mirror) publishScalars(b *sampleBuffers) bool {
 
 // contentHash returns the hash of a row's definition as the provider sent it.
 func (m *Mirror) contentHash(row *Row) uint64 {
-	var settings []follow.Setting
+	var settings []subscription.Setting
 	for i, value := range row.Settings {
 		if !value.IsNone() {
-			settings = append(settings, follow.Setting{Index: i, Value: m.toRelative(value)})
+			settings = append(settings, subscription.Setting{Index: i, Value: m.toRelative(value)})
 		}
 	}
-	return follow.Content(row.Label, row.Schema.Hash, settings, row.Route[min(1, len(row.Route)):], row.Extra)
+	return subscription.Content(row.Label, row.Schema.Hash, settings, row.Route[min(1, len(row.Route)):], row.Extra)
 }
 
 // toLocal translates a reference from below the export's root to below the mount.

@@ -1,11 +1,11 @@
 package peering
 
 import (
-	"banyan/follow"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
 	"banyan/tree"
+	"banyan/tree/subscription"
 )
 
 const (
@@ -34,7 +34,7 @@ func (m *Mirror) Mute() []MuteNode {
 }
 
 // writeMute encodes this node, and those behind it from which the view shows something.
-func writeMute(nodes []MuteNode, view *follow.View) (wire []*linkv1.MuteNode) {
+func writeMute(nodes []MuteNode, view *subscription.View) (wire []*linkv1.MuteNode) {
 	for _, n := range nodes {
 		at := n.Path
 		if at.Contains(view.Root) {

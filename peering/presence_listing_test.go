@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"banyan/follow"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/tree"
+	"banyan/tree/subscription"
 
 	pb "google.golang.org/protobuf/proto"
 )
@@ -25,7 +25,7 @@ func TestHiddenDoesNotCutListings(t *testing.T) {
 			n.start(nil, 1)
 		}
 		shownKind, other := kindWith(t, "plain", "canary"), kindWith(t, "canary-kind", "plain")
-		berlin.view = follow.NewView(berlin.tree, model.Root, withoutCanaries{})
+		berlin.view = subscription.NewView(berlin.tree, model.Root, withoutCanaries{})
 		secretly := func(from int) {
 			next := berlin.next
 			berlin.next = 100_000 + uint64(from)

@@ -8,13 +8,13 @@ import (
 	"testing"
 	"time"
 
-	"banyan/follow"
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
 	"banyan/tree"
+	"banyan/tree/subscription"
 
 	pb "google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -234,7 +234,7 @@ func (p *presence) openly(step int) {
 	case r == 6:
 		p.joinBelow()
 	case r == 13: // another export that shows the same: all is compared
-		p.berlin.view = follow.NewView(p.berlin.tree, model.Root, otherwise{key: fmt.Sprint("export ", step)})
+		p.berlin.view = subscription.NewView(p.berlin.tree, model.Root, otherwise{key: fmt.Sprint("export ", step)})
 		p.joinBelow()
 	case r == 12:
 		p.worse(&p.shownHop, step)
@@ -258,7 +258,7 @@ func tellStory(t *testing.T, seed uint64, hidden, views bool) []string {
 		n.now = func() time.Time { return time.Unix(0, int64(p.now)) }
 		n.start(nil, 1)
 	}
-	p.berlin.view = follow.NewView(p.berlin.tree, model.Root, withoutCanaries{})
+	p.berlin.view = subscription.NewView(p.berlin.tree, model.Root, withoutCanaries{})
 	p.lower, p.upper = mirrorOf(p.north, p.berlin, "/b"), mirrorOf(p.hq, p.north, "/n")
 	p.hops()
 	p.berlin.fill("/shown-0", "Shown", "plain", p.plain)

@@ -4,11 +4,11 @@ import (
 	"slices"
 	"time"
 
-	"banyan/follow"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
 	"banyan/tree"
+	"banyan/tree/subscription"
 )
 
 // protocolVersion is the link protocol that every release speaks. It is still sent, since a peer would
@@ -18,7 +18,7 @@ const protocolVersion = 2
 // ProviderConfig configures one session with a consumer.
 type ProviderConfig struct {
 	Tree  *tree.Tree
-	View  *follow.View
+	View  *subscription.View
 	Node  model.NodeID
 	Name  string
 	Epoch model.Epoch
@@ -41,9 +41,9 @@ type ProviderConfig struct {
 type Provider struct {
 	cfg              ProviderConfig
 	heartbeats       *heartbeats
-	follower         *follow.Follower
+	follower         *subscription.Follower
 	hello            *linkv1.Hello
-	known            map[model.Path]follow.Known
+	known            map[model.Path]subscription.Known
 	nextMissingCheck int        // length of known at which sendMissing runs next
 	from             uint64     // change number at which the session resumes
 	failed           error      // ends the session
@@ -62,10 +62,10 @@ type Provider struct {
 	bulkThrough     uint64     // highest change number on the bulk stream; must not be overtaken
 	bulkMoved       model.Time // last progress on the bulk stream, or last byte acknowledgement
 
-	pending       follow.Changes // changes that did not fit in the last delta
-	resetSchemas  bool           // reset the list of sent schemas once pending has been sent
-	batch         *follow.Batch  // points to batchStorage while a batch waits for its bindings to be sent
-	batchStorage  follow.Batch
+	pending       subscription.Changes // changes that did not fit in the last delta
+	resetSchemas  bool                 // reset the list of sent schemas once pending has been sent
+	batch         *subscription.Batch  // points to batchStorage while a batch waits for its bindings to be sent
+	batchStorage  subscription.Batch
 	through       uint64 // ring position up to which samples were sent
 	highestMark   uint64 // highest mark number sent
 	pendingMark   uint64 // mark number to send before any more samples; 0 if none
@@ -73,7 +73,7 @@ type Provider struct {
 	headers       []byte // see headerBuffer
 	window        window
 	backlog       backlog
-	wanted        []follow.InterestRule
+	wanted        []subscription.InterestRule
 	wantedChanged bool // the requested update rates in wanted have changed
 	fresh         freshnessReporter
 	notice        Notice // the last one sent
@@ -122,7 +122,7 @@ func (p *Provider) Close() {
 	}
 }
 
-// Gather returns how long to pause once everything is sent; see follow.Follower.Gather.
+// Gather returns how long to pause once everything is sent; see subscription.Follower.Gather.
 func (p *Provider) Gather() time.Duration {
 	if p.follower == nil {
 		return 0
@@ -224,7 +224,7 @@ func (p *Provider) Withheld() uint64 {
 
 // Wanted returns the consumer's requested update rates, and whether they changed since the last
 // call.
-func (p *Provider) Wanted() (rules []follow.InterestRule, changed bool) {
+func (p *Provider) Wanted() (rules []subscription.InterestRule, changed bool) {
 	changed, p.wantedChanged = p.wantedChanged, false
 	return p.wanted, changed
 }

@@ -1,10 +1,10 @@
 package peering
 
 import (
-	"banyan/fault"
-	"banyan/follow"
+	"banyan/internal/fault"
 	"banyan/model"
 	"banyan/proto/linkv1"
+	"banyan/tree/subscription"
 )
 
 // chunkEntries limits how many contexts are examined for one delta.
@@ -21,7 +21,7 @@ func (p *Provider) deltaEntries() int {
 
 // shownChanges returns the next changes that are visible to the consumer. Hidden changes produce no
 // frame, but the end of the initial listing is always sent, even if it is empty.
-func (p *Provider) shownChanges() (follow.Changes, bool) {
+func (p *Provider) shownChanges() (subscription.Changes, bool) {
 	for {
 		changes, ok := p.follower.Changes(p.deltaEntries())
 		p.resetSchemas = p.resetSchemas || changes.Anew
@@ -31,7 +31,7 @@ func (p *Provider) shownChanges() (follow.Changes, bool) {
 			return changes, false
 		case !ok && p.listing:
 			at := max(1, p.follower.ShownThrough())
-			return follow.Changes{Through: at, Head: at}, true
+			return subscription.Changes{Through: at, Head: at}, true
 		case !ok:
 			return changes, false
 		case len(changes.Entries)+len(changes.Gone) > 0, p.listing && changes.Through >= changes.Head:
@@ -104,7 +104,7 @@ func (p *Provider) nextDelta(now model.Time) (Out, bool) {
 		if p.pending.Through >= p.pending.Head {
 			p.listing, p.bulk = false, false
 		}
-		p.pending = follow.Changes{}
+		p.pending = subscription.Changes{}
 	}
 	return out, true
 }

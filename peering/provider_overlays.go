@@ -1,9 +1,9 @@
 package peering
 
 import (
-	"banyan/follow"
 	"banyan/proto/linkv1"
 	"banyan/tree"
+	"banyan/tree/subscription"
 )
 
 // nextOverlays returns a frame with all staleness markers, if they have changed.
@@ -35,7 +35,7 @@ func (p *Provider) nextOverlays() (Out, bool) {
 
 // overlaysFrame encodes the staleness markers. A hop that contributes nothing visible is described
 // only as being behind this node.
-func (p *Provider) overlaysFrame(stale []follow.Stale, changes, samples uint64) *linkv1.ProviderFrame {
+func (p *Provider) overlaysFrame(stale []subscription.Stale, changes, samples uint64) *linkv1.ProviderFrame {
 	o := &linkv1.Overlays{Changes: changes, Samples: samples}
 	for _, s := range stale {
 		if s.Hop == "" {

@@ -3,10 +3,10 @@ package peering
 import (
 	"encoding/binary"
 
-	"banyan/follow"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
+	"banyan/tree/subscription"
 )
 
 // markFrame returns an empty batch, which only says that everything up to a mark has been sent.
@@ -62,7 +62,7 @@ func (p *Provider) nextSamples(now model.Time) (Out, bool) {
 		return Out{Frame: &linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Bindings{Bindings: frame}}}, true
 	}
 	batch := p.batchStorage
-	p.batch, p.batchStorage = nil, follow.Batch{}
+	p.batch, p.batchStorage = nil, subscription.Batch{}
 	number, err := p.cfg.Marks.numberThrough(batch.Through, batch.Stop)
 	if err != nil {
 		return p.markFrame(0, err)

@@ -8,10 +8,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/follow"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
+	"banyan/tree/subscription"
 
 	"golang.org/x/time/rate"
 	"google.golang.org/grpc"
@@ -459,7 +459,7 @@ func (l *link) sessionOf(token string) *providerSession {
 	return nil
 }
 
-func (l *link) providerConfig(view *follow.View) ProviderConfig {
+func (l *link) providerConfig(view *subscription.View) ProviderConfig {
 	h := l.hub
 	return ProviderConfig{
 		Tree: h.cfg.Tree, View: view, Node: h.cfg.Self.Node, Name: h.cfg.Self.Name, Epoch: h.cfg.Epoch, Chain: h.cfg.Chain, Beat: l.beat(), Clock: h.clock,

@@ -3,11 +3,11 @@ package peering
 import (
 	"time"
 
-	"banyan/fault"
-	"banyan/follow"
+	"banyan/internal/fault"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
+	"banyan/tree/subscription"
 )
 
 // welcome decides how to resume: with a delta if both ends share the same history, or with a full
@@ -67,7 +67,7 @@ func (p *Provider) welcome(hello *linkv1.Hello, now model.Time) error {
 		Bindings: uint32(p.bindings), BeatMilliseconds: uint32(p.heartbeats.interval / time.Millisecond),
 	}}})
 	if resume == linkv1.Resume_RESUME_COMPARE {
-		p.known = make(map[model.Path]follow.Known)
+		p.known = make(map[model.Path]subscription.Known)
 		p.nextMissingCheck = maxBufferedKnown
 		return nil
 	}
@@ -80,7 +80,7 @@ func (p *Provider) welcome(hello *linkv1.Hello, now model.Time) error {
 // sample position gets the latest value of each variable. An empty consumer gets each context's
 // latest values with its definition.
 func (p *Provider) begin(now model.Time) {
-	start := follow.Start{Changes: p.from, Known: p.known, Wake: p.cfg.Wake}
+	start := subscription.Start{Changes: p.from, Known: p.known, Wake: p.cfg.Wake}
 	sameEpoch := proto.ToEpoch(p.hello.GetEpoch()) == p.cfg.Epoch
 	switch {
 	case max(p.hello.GetChanges(), p.hello.GetNewest()) == 0:
@@ -136,7 +136,7 @@ func (p *Provider) compare(known *linkv1.Known, now model.Time) error {
 		if err != nil {
 			return err
 		}
-		k := follow.Known{ID: id, Version: version, Content: c.GetContent()}
+		k := subscription.Known{ID: id, Version: version, Content: c.GetContent()}
 		if sameEpoch { // numbers from an ended epoch may have been reused, and its values are stale anyway
 			k.Change = c.GetChange()
 		}

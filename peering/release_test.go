@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"banyan/internal/waittest"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/proto/linkv1"
 )

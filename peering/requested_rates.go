@@ -3,13 +3,13 @@ package peering
 import (
 	"sync"
 
-	"banyan/follow"
+	"banyan/tree/subscription"
 )
 
 // Wish holds the update rates that a consumer requests for its view.
 type Wish struct {
-	View  *follow.View
-	Rules []follow.InterestRule // patterns are relative to the view's root
+	View  *subscription.View
+	Rules []subscription.InterestRule // patterns are relative to the view's root
 }
 
 // rateRequests holds the Wish of each session that this node serves.

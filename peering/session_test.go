@@ -5,13 +5,13 @@ import (
 	"testing"
 	"time"
 
-	"banyan/follow"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/delta"
 	"banyan/proto/linkv1"
 	"banyan/tree"
+	"banyan/tree/subscription"
 
 	pb "google.golang.org/protobuf/proto"
 )
@@ -29,7 +29,7 @@ type node struct {
 	hop   tree.Hop
 	epoch model.Epoch
 	chain model.Chain
-	view  *follow.View
+	view  *subscription.View
 	next  uint64
 	marks map[*Mirror]*Marks
 	now   func() time.Time // nil for the machine's clock
@@ -56,7 +56,7 @@ func (n *node) start(chain model.Chain, first uint64) {
 	n.epoch = model.Epoch{Ordinal: uint64(len(chain) + 1), Random: uint64(len(chain) + 100)}
 	n.chain = append(chain[:len(chain):len(chain)], model.Begin{Epoch: n.epoch, First: first})
 	n.tree, n.marks = tree.New(tree.Config{FirstChange: first, Now: n.now}), make(map[*Mirror]*Marks)
-	n.view = follow.NewView(n.tree, model.Root, everything{})
+	n.view = subscription.NewView(n.tree, model.Root, everything{})
 }
 
 var probeSchema = func() *model.Schema {

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"banyan/internal/waittest"
+	"banyan/internal/testing/waittest"
 
 	"github.com/hashicorp/go-hclog"
 )

@@ -11,12 +11,12 @@ import (
 	"testing"
 	"time"
 
-	"banyan/follow"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
 	"banyan/tree"
+	"banyan/tree/subscription"
 
 	pb "google.golang.org/protobuf/proto"
 )
@@ -85,7 +85,7 @@ type simNode struct {
 	sim   *sim
 	off   model.Time // how far its clock is off
 	links []*simLink // of which it is the consumer
-	views map[string]*follow.View
+	views map[string]*subscription.View
 
 	reader *tree.Reader
 	seen   map[string]model.Time // newest source time by path, ID and variable
@@ -143,7 +143,7 @@ type simLink struct {
 	owed         map[string]model.Time
 	definitions  int
 	removals     int
-	paces        []follow.InterestRule
+	paces        []subscription.InterestRule
 	marks        *Marks
 	marked       model.Epoch
 }
@@ -200,7 +200,7 @@ func (n *simNode) begin(chain model.Chain, first, next uint64) {
 	n.epoch = model.Epoch{Ordinal: chain.Last().Epoch.Ordinal + 1, Random: uint64(n.sim.counter)}
 	n.chain = append(slices.Clone(chain), model.Begin{Epoch: n.epoch, First: first})
 	n.tree = tree.New(tree.Config{FirstChange: next, RingFor: 1, Tombstones: 60, Now: func() time.Time { return n.clock().Std() }})
-	n.views = make(map[string]*follow.View)
+	n.views = make(map[string]*subscription.View)
 	if n.reader != nil {
 		n.reader.Close()
 	}
@@ -211,9 +211,9 @@ func (n *simNode) begin(chain model.Chain, first, next uint64) {
 func (n *simNode) clock() model.Time { return n.sim.now + n.off }
 
 // view returns the node's single view for an export's content, cached until it restarts.
-func (l *simLink) view() *follow.View {
+func (l *simLink) view() *subscription.View {
 	n := l.provider
-	v := follow.NewView(n.tree, l.root, l.selection)
+	v := subscription.NewView(n.tree, l.root, l.selection)
 	key := fmt.Sprint(v.ID)
 	if n.views[key] == nil {
 		n.views[key] = v
@@ -350,18 +350,18 @@ func (l *simLink) marksNow() *Marks {
 }
 
 // want has the consumer request different update rates.
-func (l *simLink) want(rules []follow.InterestRule) {
+func (l *simLink) want(rules []subscription.InterestRule) {
 	l.paces = rules
 	l.mirror.Want(rules)
 }
 
 // somePaces returns random update rates, mostly for existing paths.
-func (s *sim) somePaces() []follow.InterestRule {
-	paces := []follow.Pace{{}, follow.Never, {Interval: time.Second}, {Interval: 20 * time.Second}, {Deadband: 50}, {Interval: 3 * time.Second, Deadband: 50}}
+func (s *sim) somePaces() []subscription.InterestRule {
+	paces := []subscription.Pace{{}, subscription.Never, {Interval: time.Second}, {Interval: 20 * time.Second}, {Deadband: 50}, {Interval: 3 * time.Second, Deadband: 50}}
 	patterns := []string{"/**", "/own/**", "/a0/**", "/*/*", "/own/b1", "/berlin/**", "/north/berlin/**"}
-	var rules []follow.InterestRule
+	var rules []subscription.InterestRule
 	for range s.rand.IntN(4) {
-		rules = append(rules, follow.InterestRule{
+		rules = append(rules, subscription.InterestRule{
 			Pattern: model.MustPattern(patterns[s.rand.IntN(len(patterns))]), Pace: paces[s.rand.IntN(len(paces))],
 		})
 	}

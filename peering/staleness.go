@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"banyan/fault"
+	"banyan/internal/fault"
 	"banyan/model"
 	"banyan/proto/linkv1"
 	"banyan/tree"

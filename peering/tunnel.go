@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/internal/httpclient"
+	"banyan/internal/net/httpclient"
 
 	"github.com/coder/websocket"
 )

@@ -4,11 +4,11 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/follow"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/modelv1"
 	"banyan/tree"
+	"banyan/tree/subscription"
 
 	"google.golang.org/protobuf/encoding/protowire"
 	pb "google.golang.org/protobuf/proto"
@@ -82,7 +82,7 @@ func TestLaterVersionGoesThrough(t *testing.T) {
 	check("after a change")
 
 	hidden := newNode("guest")
-	north.view = follow.NewView(north.tree, model.Root, withoutLoad{})
+	north.view = subscription.NewView(north.tree, model.Root, withoutLoad{})
 	guest := join(t, mirrorOf(hidden, north, "/north"), north, 100*second)
 	guest.settle()
 	if c, there := hidden.tree.Lookup(at); !there || c.Extra != "" || len(c.Schema.Variables) != 1 {

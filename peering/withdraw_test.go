@@ -7,11 +7,11 @@ import (
 	"testing"
 	"unsafe"
 
-	"banyan/follow"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/tree"
+	"banyan/tree/subscription"
 )
 
 // reach reports where a text is reachable from a value: in strings and bytes, through any pointer,
@@ -182,7 +182,7 @@ func TestWithdrawnIsOutOfReach(t *testing.T) {
 				}
 			}
 
-			berlin.view = follow.NewView(berlin.tree, model.Root, withoutCanaries{})
+			berlin.view = subscription.NewView(berlin.tree, model.Root, withoutCanaries{})
 			below = join(t, lower, berlin, 200*second)
 			if cut { // hq is away until north has forgotten, and compares
 				north.tree.ForgetWithdrawn(1 << 62)

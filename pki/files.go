@@ -7,7 +7,7 @@ import (
 	"io/fs"
 	"os"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 )
 
@@ -27,12 +27,12 @@ const (
 // replaceFile atomically writes data to path: after a crash, the file has the old content or the
 // new.
 func replaceFile(path string, data []byte, mode fs.FileMode) error {
-	return writeFailed(path, durable.Replace(path, data, mode))
+	return writeFailed(path, atomicfile.Replace(path, data, mode))
 }
 
 // createFile is like replaceFile, but fails if the file exists, even when two processes race.
 func createFile(path string, data []byte, mode fs.FileMode) error {
-	return writeFailed(path, durable.Create(path, data, mode))
+	return writeFailed(path, atomicfile.Create(path, data, mode))
 }
 
 func writeFailed(path string, err error) error {

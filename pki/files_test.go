@@ -24,7 +24,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 
 	"github.com/hashicorp/go-hclog"

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"banyan/fault"
+	"banyan/internal/fault"
 	"banyan/model"
 
 	"github.com/hashicorp/go-hclog"

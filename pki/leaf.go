@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"banyan/fault"
+	"banyan/internal/fault"
 	"banyan/model"
 
 	"github.com/hashicorp/go-hclog"

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 )
 
@@ -70,7 +70,7 @@ func Create(dir, name string, now time.Time) (*Authority, error) {
 	if len(name) > 48 { // a common name has 64 characters at most
 		name = name[:48]
 	}
-	if err := durable.MakeDirs(dir, 0o700); err != nil {
+	if err := atomicfile.MakeDirs(dir, 0o700); err != nil {
 		return nil, model.Errorf(model.KindInternal, "cannot create the directory: %w", err)
 	}
 	key, err := newKey()

@@ -9,7 +9,7 @@ import (
 	"encoding/hex"
 	"path/filepath"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 
 	"golang.org/x/crypto/chacha20poly1305"
@@ -27,7 +27,7 @@ type Sealer struct {
 // CreateSealer generates the key in dir. It fails with model.KindExists if there is one already,
 // because a new key would make all stored secrets unreadable.
 func CreateSealer(dir string) (*Sealer, error) {
-	if err := durable.MakeDirs(dir, 0o700); err != nil {
+	if err := atomicfile.MakeDirs(dir, 0o700); err != nil {
 		return nil, model.Errorf(model.KindInternal, "cannot create the directory: %w", err)
 	}
 	key := make([]byte, chacha20poly1305.KeySize)

@@ -3,7 +3,7 @@ package proto
 import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"banyan/fault"
+	"banyan/internal/fault"
 	"banyan/model"
 )
 

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"banyan/access"
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/alerting/alerts"

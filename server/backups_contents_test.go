@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"banyan/backup"
-	"banyan/internal/diskspace"
-	"banyan/internal/needs"
+	"banyan/internal/sys/diskspace"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/federation/backups"
+	"banyan/store/backup"
 )
 
 func TestBackupsHoldWhatFits(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/federation/backups"

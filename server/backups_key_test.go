@@ -4,12 +4,12 @@ import (
 	"testing"
 
 	"banyan/access"
-	"banyan/backup"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/federation/backups"
+	"banyan/store/backup"
 )
 
 // TestKeyOfBackups checks that a user who administers the node but not the whole tree cannot have

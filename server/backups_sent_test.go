@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/doctor"
-	"banyan/internal/needs"
+	"banyan/internal/doctor"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/federation/backups"
 	"banyan/server/internal/federation/offsite"

@@ -10,14 +10,14 @@ import (
 	"testing"
 	"time"
 
-	"banyan/backup"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/federation/backups"
 	"banyan/server/internal/federation/links"
+	"banyan/store/backup"
 	"banyan/store/eventlog"
 )
 

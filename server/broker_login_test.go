@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 )
 
 func TestDeviceLoginIsGoodOnlyAtItsBroker(t *testing.T) {

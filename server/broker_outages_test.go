@@ -4,9 +4,9 @@ import (
 	"net"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 

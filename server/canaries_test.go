@@ -20,8 +20,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/backup"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/audit"
@@ -30,6 +29,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/federation/links"
+	"banyan/store/backup"
 	"banyan/tree"
 
 	"github.com/hashicorp/go-hclog"

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/doctor"
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/doctor"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/doctor"
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/doctor"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/core/auth"

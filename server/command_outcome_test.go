@@ -10,7 +10,7 @@ import (
 
 	"banyan/devices"
 	"banyan/internal/command"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/store"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/store"

@@ -14,7 +14,7 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/server/internal/collection/devicehub"

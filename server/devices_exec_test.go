@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"banyan/access"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"

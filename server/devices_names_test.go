@@ -6,7 +6,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"

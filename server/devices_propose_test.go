@@ -10,7 +10,7 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/collection/devicehub"

@@ -16,7 +16,7 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/collection/devicehub"
 	"banyan/server/internal/core/auth"

@@ -14,16 +14,16 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/backup"
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/rest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
-	"banyan/rest"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/federation/backups"
 	"banyan/server/internal/serving/api"
+	"banyan/store/backup"
 	"banyan/tree"
 )
 

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"banyan/devices"
-	"banyan/doctor"
-	"banyan/internal/needs"
+	"banyan/internal/doctor"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/server/internal/admin/system"

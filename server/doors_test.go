@@ -26,8 +26,8 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/peering"
 	"banyan/pki"
 	"banyan/proto"

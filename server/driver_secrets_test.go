@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 	"banyan/server/internal/core/config"
 )
 

@@ -24,6 +24,7 @@ import (
 	"banyan/devices/opcua"
 	"banyan/devices/ping"
 	"banyan/devices/plant"
+	"banyan/devices/profiles"
 	"banyan/devices/prometheus"
 	"banyan/devices/push"
 	"banyan/devices/simulator"
@@ -33,7 +34,6 @@ import (
 	"banyan/devices/syslog"
 	"banyan/devices/tcp"
 	"banyan/devices/zabbix"
-	"banyan/profiles"
 	"banyan/server/internal/serving/broker"
 
 	"github.com/hashicorp/go-hclog"

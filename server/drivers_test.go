@@ -3,7 +3,7 @@ package server
 import (
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 func TestExportWithoutAKindOfDeviceLacksTheCounts(t *testing.T) {

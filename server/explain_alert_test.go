@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 func TestHeavyTenantIsToldOnlyOfItsOwnRoutes(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"banyan/access"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"

@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"banyan/backup"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/federation/backups"
+	"banyan/store/backup"
 )
 
 func TestHeavyFleetRestoredProbeGetsItsAssignmentAgain(t *testing.T) {

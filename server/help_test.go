@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"banyan/internal/help"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/core/config"
 )

@@ -15,11 +15,11 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/rest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/rest"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 

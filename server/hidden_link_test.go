@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"

@@ -8,9 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"banyan/backup"
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
@@ -19,6 +18,7 @@ import (
 	"banyan/server/internal/federation/backups"
 	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/history/archive"
+	"banyan/store/backup"
 	"banyan/tree"
 
 	"google.golang.org/protobuf/types/known/structpb"

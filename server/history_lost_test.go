@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/store"

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/doctor"
-	"banyan/internal/needs"
+	"banyan/internal/doctor"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/store"
 )

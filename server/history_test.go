@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"banyan/access"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 	"banyan/model"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/rest"
+	"banyan/internal/rest"
+	"banyan/internal/testing/needs"
 
 	"connectrpc.com/connect"
 )

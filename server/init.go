@@ -12,8 +12,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/backup"
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/proto"
@@ -28,6 +27,7 @@ import (
 	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/federation/linkadmin"
 	"banyan/store"
+	"banyan/store/backup"
 )
 
 // AdminName is the first administrator.
@@ -169,7 +169,7 @@ func makePrivateDir(dir string) error {
 	if err := checkUnused(dir); err != nil {
 		return err
 	}
-	if err := durable.MakeDirs(dir, 0o700); err != nil {
+	if err := atomicfile.MakeDirs(dir, 0o700); err != nil {
 		return model.Errorf(model.KindInvalid, "cannot create the node's directory: %w", err)
 	}
 	if err := os.Chmod(dir, 0o700); err != nil {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/config"

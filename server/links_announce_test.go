@@ -14,9 +14,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/server/internal/core/controller"

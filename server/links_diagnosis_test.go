@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 	"banyan/model"
 	"banyan/peering/dialing"
 	"banyan/server/internal/core/auth"

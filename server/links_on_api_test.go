@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"banyan/doorstep"
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/net/connlimit"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/pki"
@@ -248,7 +248,7 @@ func TestWebSocketsAreLimitedByClient(t *testing.T) {
 	if _, verdict := knockOver(t, honest, pki.ProtocolProvider, badCard{certificate: forgerOf(t, berlin).leaf(nil, nil)}); verdict != "ok" {
 		t.Errorf("beside a flood: %s", verdict)
 	}
-	waittest.Within(t, 2*doorstep.Within, waittest.Condition("the flood is gone", func() bool { return door.Stats().Standing == 0 }))
+	waittest.Within(t, 2*connlimit.Within, waittest.Condition("the flood is gone", func() bool { return door.Stats().Standing == 0 }))
 }
 
 func TestProxyProtocolNamesTheClientAlone(t *testing.T) {

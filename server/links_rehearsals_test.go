@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/auth"

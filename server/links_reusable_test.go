@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/proto/apiv1"

@@ -10,9 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"banyan/backup"
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/server/internal/admin/system"
@@ -21,6 +20,7 @@ import (
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/federation/enrolment"
 	"banyan/server/internal/federation/links"
+	"banyan/store/backup"
 )
 
 // pins returns the fingerprint of the root CA that a node has pinned for a link.

@@ -11,9 +11,9 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/pki"

@@ -10,13 +10,13 @@ import (
 	"testing"
 	"time"
 
-	"banyan/backup"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/federation/enrolment"
+	"banyan/store/backup"
 )
 
 // In these tests, the only way to a node is an ingress that ends TLS.

@@ -13,8 +13,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/follow"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/pki"
@@ -23,6 +22,7 @@ import (
 	"banyan/server/internal/federation/links"
 	"banyan/store"
 	"banyan/tree"
+	"banyan/tree/subscription"
 
 	pb "google.golang.org/protobuf/proto"
 )
@@ -275,7 +275,7 @@ func (s *script) session(l *life) {
 	}
 	c := peering.NewConsumer(s.mirror, "link", []byte("0123456789abcdef"), time.Second)
 	p := peering.NewProvider(peering.ProviderConfig{
-		Tree: l.tree, View: follow.NewView(l.tree, model.Root, follow.Export(selection)), Node: lifeNode, Name: "berlin", Epoch: l.chain.Last().Epoch, Chain: l.chain,
+		Tree: l.tree, View: subscription.NewView(l.tree, model.Root, subscription.Export(selection)), Node: lifeNode, Name: "berlin", Epoch: l.chain.Last().Epoch, Chain: l.chain,
 		Beat: time.Second, Marks: l.marks,
 	})
 	defer p.Close()

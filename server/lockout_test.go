@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/core/auth"
 	"banyan/store"

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/logging"
+	"banyan/internal/logging"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/admin/system"
 	"banyan/server/internal/core/config"

@@ -15,10 +15,10 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/rest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
-	"banyan/rest"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"

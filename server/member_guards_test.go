@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
-	"banyan/backup"
-	"banyan/doctor"
 	"banyan/failover"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/doctor"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 	"banyan/pki"
+	"banyan/store/backup"
 )
 
 // onlyMember is the directory of a cluster's only member.

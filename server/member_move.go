@@ -7,8 +7,8 @@ import (
 	"regexp"
 	"slices"
 
-	"banyan/durable"
 	"banyan/failover"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/server/internal/core/cluster"
 	"banyan/server/internal/core/config"
@@ -89,5 +89,5 @@ func rewriteListeners(name string, text []byte, from, to Listeners) error {
 			Remedy: "set listeners.api to " + to.API + " and listeners.links to " + to.Links + " there, and repeat the command",
 		}
 	}
-	return durable.Replace(name, text, 0o600)
+	return atomicfile.Replace(name, text, 0o600)
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"banyan/internal/memlimit"
+	"banyan/internal/sys/memlimit"
 	"banyan/server/internal/admin/system"
 	"banyan/tree"
 )

@@ -5,9 +5,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"banyan/doctor"
-	"banyan/internal/memlimit"
-	"banyan/internal/needs"
+	"banyan/internal/doctor"
+	"banyan/internal/sys/memlimit"
+	"banyan/internal/testing/needs"
 	"banyan/server/internal/core/auth"
 )
 

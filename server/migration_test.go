@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"banyan/internal/batchid"
-	"banyan/internal/needs"
 	"banyan/internal/schedule"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/server/internal/core/controller"

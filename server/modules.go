@@ -8,8 +8,8 @@ import (
 	"maps"
 
 	"banyan/access"
-	"banyan/doctor"
-	"banyan/internal/memlimit"
+	"banyan/internal/doctor"
+	"banyan/internal/sys/memlimit"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/server/internal/admin/changes"

@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/doorstep"
+	"banyan/devices/profiles"
 	"banyan/failover"
-	"banyan/internal/memlimit"
+	"banyan/internal/net/connlimit"
+	"banyan/internal/sys/memlimit"
 	"banyan/model"
 	"banyan/pki"
-	"banyan/profiles"
 	"banyan/server/internal/admin/support"
 	"banyan/server/internal/admin/system"
 	"banyan/server/internal/admin/tenants"
@@ -75,8 +75,8 @@ type Node struct {
 	checkpoint *mirror.Checkpoint
 	profiles   *profiles.Registry
 	listeners  config.OpenDoors
-	frames     *doorstep.Frames // rate-limits HTTP/2 frames on all listeners
-	closing    sync.Once        // closes the store
+	frames     *connlimit.Frames // rate-limits HTTP/2 frames on all listeners
+	closing    sync.Once         // closes the store
 
 	role
 	stuck bool // some tasks did not end
@@ -141,7 +141,7 @@ func New(ctx context.Context, cfg config.Config) (*Node, error) {
 }
 
 func newNode(ctx context.Context, cfg config.Config, as role) (*Node, error) {
-	n := &Node{cfg: cfg, role: as, log: cfg.Logger, started: cfg.Now(), kinds: controller.Kinds{}, listeners: config.OpenDoors{}, frames: doorstep.NewFrames()}
+	n := &Node{cfg: cfg, role: as, log: cfg.Logger, started: cfg.Now(), kinds: controller.Kinds{}, listeners: config.OpenDoors{}, frames: connlimit.NewFrames()}
 	for _, step := range []func(context.Context) error{n.openStore, n.watchMemory, n.openCommits, n.openProfiles, n.compose, n.register, n.load, n.listen} {
 		if err := step(ctx); err != nil {
 			return nil, errors.Join(err, n.Close())

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/core/config"

@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/server/internal/alerting/alerts"
 )
 

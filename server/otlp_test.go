@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"banyan/events/ingest"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/events/ingest"
 
 	common "go.opentelemetry.io/proto/otlp/common/v1"
 	logs "go.opentelemetry.io/proto/otlp/logs/v1"

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/core/auth"

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"banyan/devices"
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/server/internal/core/config"
 )

@@ -18,9 +18,9 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
-	"banyan/internal/promrules"
-	"banyan/internal/waittest"
+	"banyan/internal/prometheus/promrules"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/core/config"

@@ -18,9 +18,9 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
+	"banyan/internal/testing/waittest"
 )
 
 // promRig is a Prometheus that scrapes recordings of a node_exporter, a node that scrapes them too,

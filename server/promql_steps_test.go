@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/linkv1"

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )

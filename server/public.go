@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/doctor"
+	"banyan/internal/doctor"
 	"banyan/model"
 	"banyan/server/internal/admin/system"
 	"banyan/server/internal/core/auth"

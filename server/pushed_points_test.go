@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 
 	"github.com/klauspost/compress/snappy"
 	"github.com/prometheus/prometheus/model/value"

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 func TestQueueRefusesWhatIsNotUTF8(t *testing.T) {

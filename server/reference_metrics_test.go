@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/server/internal/core/cluster"
 	"banyan/server/internal/serving/acme"
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/server/internal/admin/system"

@@ -14,9 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"banyan/backup"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 	"banyan/model"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"
@@ -25,6 +24,7 @@ import (
 	"banyan/server/internal/federation/enrolment"
 	"banyan/server/internal/federation/links"
 	"banyan/server/internal/federation/offsite"
+	"banyan/store/backup"
 
 	"github.com/hashicorp/go-hclog"
 )

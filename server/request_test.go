@@ -5,7 +5,7 @@ import (
 	"crypto/sha256"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 )

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/core/controller"

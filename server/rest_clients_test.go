@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"banyan/clients/go"
-	"banyan/internal/needs"
-	"banyan/rest"
+	"banyan/internal/rest"
+	"banyan/internal/testing/needs"
 	"banyan/server/internal/core/config"
 )
 

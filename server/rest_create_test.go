@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/rest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
-	"banyan/rest"
 )
 
 // TestRESTCreatedIDs checks that the response to a creation has the context's ID in the tree: locally

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // outsider is a client that knows only where a node's OpenAPI document is. It finds operations by ID,

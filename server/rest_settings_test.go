@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/rest"
+	"banyan/internal/testing/needs"
 	"banyan/model"
-	"banyan/rest"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 )

@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"banyan/access"
-	"banyan/internal/needs"
+	"banyan/internal/rest"
+	"banyan/internal/testing/needs"
 	"banyan/model"
-	"banyan/rest"
 	"banyan/server/internal/core/auth"
 )
 

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/internal/needs"
+	"banyan/internal/rest"
+	"banyan/internal/testing/needs"
 	"banyan/model"
-	"banyan/rest"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/serving/api"
 )

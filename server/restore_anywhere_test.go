@@ -6,13 +6,13 @@ import (
 	"testing"
 	"time"
 
-	"banyan/backup"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/federation/backups"
+	"banyan/store/backup"
 )
 
 // TestScheduledBackupRestoresAnywhere restores a backup from backup_dir at another address and under

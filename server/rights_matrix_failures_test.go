@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"banyan/internal/porttest"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/porttest"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/tree"

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"banyan/access"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/serving/api"
 )

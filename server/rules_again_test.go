@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"banyan/condition"
-	"banyan/internal/needs"
+	"banyan/internal/condition"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"

@@ -4,10 +4,11 @@ import (
 	"testing"
 	"time"
 
-	"banyan/events/rules"
-	"banyan/internal/needs"
+	"banyan/internal/ruleevent"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/events/correlation"
+	"banyan/server/internal/events/rules"
 )
 
 // TestAllThatWasToldIsCompared checks that late events are compared with all earlier findings, even
@@ -21,7 +22,7 @@ func TestAllThatWasToldIsCompared(t *testing.T) {
 	const findings = 2*correlation.ReadAtOnce + 10
 	told := make([]model.Event, findings)
 	for i := range told {
-		told[i] = model.Event{Name: rules.EventIncident, Severity: model.SeverityWarning}
+		told[i] = model.Event{Name: ruleevent.Incident, Severity: model.SeverityWarning}
 	}
 	before := model.TimeOf(time.Now())
 	if _, err := n.logs.All[model.LogEvent].Add(t.Context(), c.ID, told, nil); err != nil {

@@ -13,15 +13,16 @@ import (
 	"testing"
 	"time"
 
-	"banyan/condition"
-	"banyan/events/rules"
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/condition"
+	"banyan/internal/ruleevent"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 	"banyan/proto/linkv1"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/events/correlation"
+	"banyan/server/internal/events/rules"
 	"banyan/server/internal/federation/links"
 	"banyan/server/internal/federation/replication"
 	"banyan/store/eventlog"
@@ -66,7 +67,7 @@ func (n *linkedNode) tells(path string, messages ...string) {
 // found returns the findings of this node's rules.
 func (n *linkedNode) found(in model.Log) []model.KeptEvent {
 	n.t.Helper()
-	page, err := n.logs.All[in].Kept.Read(n.t.Context(), eventlog.Query{Limit: 100_000, Wanted: func(e *model.KeptEvent) bool { return e.Name == rules.EventIncident }})
+	page, err := n.logs.All[in].Kept.Read(n.t.Context(), eventlog.Query{Limit: 100_000, Wanted: func(e *model.KeptEvent) bool { return e.Name == ruleevent.Incident }})
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -228,7 +229,7 @@ func TestRulesGoOnBehindDamage(t *testing.T) {
 	from := n.logs.All[model.LogEvent].Kept.Last()
 	n.until("they go on", func() bool {
 		n.tells("/devices/hall", "new") // the first ones may come before they begin
-		page, err := n.logs.All[model.LogEvent].Kept.Read(t.Context(), eventlog.Query{After: from, Wanted: func(e *model.KeptEvent) bool { return e.Name == rules.EventIncident && e.Message == "new" }})
+		page, err := n.logs.All[model.LogEvent].Kept.Read(t.Context(), eventlog.Query{After: from, Wanted: func(e *model.KeptEvent) bool { return e.Name == ruleevent.Incident && e.Message == "new" }})
 		return err == nil && len(page.Events) > 0
 	})
 }
@@ -366,7 +367,7 @@ func TestAbsenceIsDoubted(t *testing.T) {
 		t.Fatal(err)
 	}
 	hq.until("it is revoked", func() bool {
-		page, err := hq.logs.All[model.LogEvent].Kept.Read(t.Context(), eventlog.Query{Wanted: func(e *model.KeptEvent) bool { return e.Name == rules.EventRevoked }})
+		page, err := hq.logs.All[model.LogEvent].Kept.Read(t.Context(), eventlog.Query{Wanted: func(e *model.KeptEvent) bool { return e.Name == ruleevent.Revoked }})
 		return err == nil && len(page.Events) == 1 && rules.Corrects(&page.Events[0].Event, hq.found(model.LogEvent)[1].Position)
 	})
 }

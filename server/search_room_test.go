@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/linkv1"

@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"banyan/devices/push"
-	"banyan/events/ingest"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 	"banyan/model"
+	"banyan/server/internal/events/ingest"
 )
 
 // sendAs posts a body, and returns the status and the answer. headers are names and values.

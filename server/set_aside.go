@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"time"
 
-	"banyan/durable"
 	"banyan/failover"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/pki"
 )
@@ -44,7 +44,7 @@ func SetAside(dir string) (string, error) {
 	if err := os.Rename(aside, complete); err != nil {
 		return "", err
 	}
-	return complete, durable.SyncDir(dir)
+	return complete, atomicfile.SyncDir(dir)
 }
 
 func checkSetAside(dir, aside string) error {
@@ -73,7 +73,7 @@ func moveNodeFiles(dir, aside string) error {
 	if err != nil {
 		return err
 	}
-	if err := durable.MakeDirs(aside, 0o700); err != nil {
+	if err := atomicfile.MakeDirs(aside, 0o700); err != nil {
 		return err
 	}
 
@@ -92,5 +92,5 @@ func moveNodeFiles(dir, aside string) error {
 			return err
 		}
 	}
-	return durable.SyncDir(aside)
+	return atomicfile.SyncDir(aside)
 }

@@ -19,8 +19,8 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/core/config"
 

@@ -17,8 +17,8 @@ import (
 	"time"
 	"unicode/utf16"
 
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 
 	"github.com/go-ldap/ldap/v3"
 )

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/porttest"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/porttest"
+	"banyan/internal/testing/waittest"
 
 	"github.com/go-ldap/ldap/v3"
 )

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/config"

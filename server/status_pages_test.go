@@ -15,11 +15,11 @@ import (
 	"testing"
 	"time"
 
-	"banyan/backup"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/federation/backups"
+	"banyan/store/backup"
 )
 
 const (

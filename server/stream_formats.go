@@ -5,8 +5,8 @@ import (
 
 	"banyan/devices/kafka"
 	"banyan/devices/syslog"
-	"banyan/events/ingest"
 	"banyan/model"
+	"banyan/server/internal/events/ingest"
 )
 
 // streamFormats gives the kafka and nats drivers the parsers of HTTP ingestion and of syslog.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 

@@ -6,14 +6,14 @@ import (
 	"testing"
 	"time"
 
-	"banyan/backup"
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/federation/backups"
+	"banyan/store/backup"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )

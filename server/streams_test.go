@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	wire "banyan/proto"
 	"banyan/proto/apiv1"

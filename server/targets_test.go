@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"

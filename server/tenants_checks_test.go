@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/doctor"
-	"banyan/internal/needs"
+	"banyan/internal/doctor"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/store"

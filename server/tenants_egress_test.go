@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/server/internal/core/isolation"
 )
 

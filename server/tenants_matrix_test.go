@@ -18,9 +18,9 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/rest"
+	"banyan/internal/testing/needs"
 	"banyan/model"
-	"banyan/rest"
 	"banyan/server/internal/serving/api"
 	"banyan/tree"
 

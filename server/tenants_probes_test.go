@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/alerting/alerts"

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/rest"
+	"banyan/internal/rest"
+	"banyan/internal/testing/needs"
 )
 
 // TestTenantReadsNoAuditEntries guards the events named act, which reveal the provider's names,

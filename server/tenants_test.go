@@ -10,8 +10,8 @@ import (
 	"sync"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/isolation"

@@ -5,10 +5,10 @@ import (
 	"testing"
 
 	"banyan/access"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
 	"banyan/internal/release"
 	"banyan/internal/release/releasetest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/builtin"

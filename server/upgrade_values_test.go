@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"banyan/devices"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 )
 

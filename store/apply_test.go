@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 
 	"github.com/google/go-cmp/cmp"

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 
 	"github.com/hashicorp/go-hclog"
@@ -169,7 +169,7 @@ func (c *clockWatch) save(closing bool) {
 	c.mu.Unlock()
 
 	if err == nil {
-		err = durable.Replace(c.file, data, 0o600)
+		err = atomicfile.Replace(c.file, data, 0o600)
 	}
 	if err != nil {
 		c.log.Debug("the clock's time cannot be saved", "error", err)

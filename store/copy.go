@@ -9,8 +9,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"banyan/fault"
-	"banyan/internal/diskspace"
+	"banyan/internal/fault"
+	"banyan/internal/sys/diskspace"
 	"banyan/model"
 	"banyan/store/internal/sqlite"
 )

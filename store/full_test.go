@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/store/internal/disktest"
 	"banyan/store/internal/sqlite"

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/store/internal/sqlite"
 )
 

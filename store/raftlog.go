@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/store/internal/sqlite"
 )
@@ -43,7 +43,7 @@ func OpenRaftLog(ctx context.Context, file string) (*RaftLog, error) {
 		return nil, sqlite.CannotOpen(file, err, sqlite.IsFullAt(filepath.Dir(file), err))
 	}
 	l := &RaftLog{writer: writer, reader: sqlite.AppendOnly.Open(file, 4, true)}
-	if err := durable.SyncDir(filepath.Dir(file)); err != nil {
+	if err := atomicfile.SyncDir(filepath.Dir(file)); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
 	return l, nil

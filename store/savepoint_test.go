@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 
 	"github.com/google/go-cmp/cmp"

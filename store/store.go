@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/store/internal/extent"
 	"banyan/store/internal/sqlite"
@@ -144,7 +144,7 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 }
 
 func (s *Store) open(ctx context.Context) error {
-	if err := durable.MakeDirs(filepath.Join(s.cfg.Dir, "mirrors"), 0o700); err != nil {
+	if err := atomicfile.MakeDirs(filepath.Join(s.cfg.Dir, "mirrors"), 0o700); err != nil {
 		return err
 	}
 	lock, err := lockDirectory(s.cfg.Dir)
@@ -164,7 +164,7 @@ func (s *Store) open(ctx context.Context) error {
 		return err
 	}
 	s.reader = sqlite.Authoritative.Open(file, s.cfg.ReaderConnections, true)
-	if err := durable.SyncDir(s.cfg.Dir); err != nil {
+	if err := atomicfile.SyncDir(s.cfg.Dir); err != nil {
 		return err
 	}
 

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	wire "banyan/proto"
 	"banyan/tree"

@@ -3,13 +3,13 @@
 # A pattern is "FOLDER NAME": two regular expressions, for a package and a top-level test. A test
 # belongs to the first list that matches it: exempt, trials, gate, then the suites in order. Any
 # other test is in the gate, unless it needs a build tag or its name begins with TestHeavy, TestBrowser,
-# TestSoak or TestRealData. structure.TestEveryTestRuns fails until such a test is listed.
+# TestSoak or TestRealData. sourcetest.TestEveryTestRuns fails until such a test is listed.
 # The quick run (`make test`) is a part of the gate that internal/testrun/quick.go chooses.
 #
 # A suite has a name and any of:
 #   covers    packages, with all below them, and files outside packages. A change to one makes the
 #             suite due (`make test-due`), as does a change to a package whose tests it runs.
-#             These are plain paths; structure.TestSuitesCoverTheProduct checks them.
+#             These are plain paths; sourcetest.TestSuitesCoverTheProduct checks them.
 #   tests     the Go tests that belong to it
 #   repeats   tests that belong elsewhere and run here too, less those in except
 #   race      true runs its Go tests under the race detector
@@ -42,12 +42,12 @@ gate:
 suites:
   - name: compat
     covers:
-      - backup
+      - store/backup
       - clients
       - go.mod
       - model
       - proto
-      - rest
+      - internal/rest
       - store
       - server/internal/core/migration
       - server/internal/core/releases
@@ -61,7 +61,7 @@ suites:
 
   - name: realdata
     covers:
-      - profiles
+      - devices/profiles
     command: make realdata
     tests:
       - .* TestRealData.*
@@ -71,7 +71,7 @@ suites:
   - name: faults
     covers:
       - access
-      - durable
+      - internal/sys/atomicfile
       - failover
       - peering
       - pki
@@ -81,8 +81,8 @@ suites:
       - tools/planted-faults
     command: make faults
     tests:
-      - fault TestEverythingIsHeard|TestChosenFaultIsTheOnlyOne|TestMisspeltFaultStopsTheProgram
-      - fault TestClockIsOffByWhatItsFileSays
+      - internal/fault TestEverythingIsHeard|TestChosenFaultIsTheOnlyOne|TestMisspeltFaultStopsTheProgram
+      - internal/fault TestClockIsOffByWhatItsFileSays
 
   - name: packages
     covers:
@@ -99,7 +99,7 @@ suites:
   # The packaged service under a booted systemd, and nodes under a real memory limit.
   - name: machine-sandbox
     covers:
-      - internal/sandbox
+      - internal/sys/sandbox
       - packaging
     tests:
       - .* TestHeavyMachineSandbox.*
@@ -115,8 +115,8 @@ suites:
   - name: machine
     covers:
       - cmd/banyan/internal/setup
-      - internal/memguard
-      - internal/memlimit
+      - internal/sys/memguard
+      - internal/sys/memlimit
       - packaging
     tests:
       - .* TestHeavyMachine.*
@@ -172,10 +172,10 @@ suites:
 
   - name: storage
     covers:
-      - backup
-      - columnar
-      - durable
-      - fault/disk
+      - store/backup
+      - store/eventlog/columnar
+      - internal/sys/atomicfile
+      - internal/fault/disk
       - store
       - server/internal/federation/backups
       - server/internal/timeseries/history
@@ -198,7 +198,7 @@ suites:
   # Shipped profiles against replayed devices, and other trials of drivers and rules that take seconds each.
   - name: profiles
     covers:
-      - profiles
+      - devices/profiles
     parallel: 3
     tests:
       - devices/snmp TestRecording|TestEqualsSnmpwalk|TestOneFaultFailsOneCheck|TestBGPPeersInTheMakersTables
@@ -206,11 +206,11 @@ suites:
       - devices/snmp Test(Firewalls|Switches)ThatLoseRedundancy|TestInventoryOfAppliances|TestFansThatStop
       - devices/snmp TestWhatIsNormalRaisesNothing|TestRowsThatVanishByName
       - devices/bacnet TestSmallAndOldDevices|TestFullTrunkDelaysNoCommandAndHasNoStaleValue
-      - events/rules TestFindingsDependOnEventsAlone
+      - server/internal/events/rules TestFindingsDependOnEventsAlone
 
   - name: attacks
     covers:
-      - doorstep
+      - internal/net/connlimit
       - peering
       - server/internal/core/auth
       - server/internal/serving/api
@@ -224,9 +224,9 @@ suites:
   - name: cli
     covers:
       - cmd
-      - doctor
-      - settings
-      - yamlfile
+      - internal/doctor
+      - internal/settingsfile
+      - internal/text
     parallel: 3
     tests:
       - cmd/banyan TestDocs|TestStories|TestHeavy.*
@@ -237,8 +237,8 @@ suites:
   # The recipes of the manual, with real log shippers, agents and SDKs.
   - name: senders
     covers:
-      - events
-      - logging
+      - server/internal/events
+      - internal/logging
       - server/internal/timeseries/receiver
     tests:
       - topologies TestHeavySender.*
@@ -263,7 +263,7 @@ suites:
   # Package topologies has many kinds of tests, most of them about alerts and checks.
   - name: alerts
     covers:
-      - condition
+      - internal/condition
       - server/internal/alerting
       - server/internal/collection
       - server/internal/workflows
@@ -274,8 +274,8 @@ suites:
 
   - name: links
     covers:
-      - aside
-      - follow
+      - internal/sys/affinity
+      - tree/subscription
       - peering
       - tree
       - server/internal/core/router
@@ -307,7 +307,7 @@ suites:
   - name: nodes
     covers:
       - access
-      - egress
+      - internal/net/egress
       - pki
       - server/internal/admin
       - server/internal/core
@@ -348,7 +348,7 @@ suites:
   - name: race-peering
     race: true
     repeats:
-      - peering(/.*)?|follow .*
+      - peering(/.*)?|tree/subscription .*
     except:
       - .* TestHeavy.*|TestRealData.*
       - *measuring
@@ -360,8 +360,8 @@ suites:
     repeats:
       - .* .*
     except:
-      - (devices|server|peering|store)(/.*)?|follow .* # in the other race suites
-      - structure .* # reads source code, and runs none of the product
+      - (devices|server|peering|store)(/.*)?|tree/subscription .* # in the other race suites
+      - tools/sourcetest .* # reads source code, and runs none of the product
       - topologies(/(bench|compat|hostile|machine|mqtt|siege|soak|trials|wan))? .* # networks of processes
       # Too slow under the detector, for code that other tests reach.
       - .* TestHeavy.*|TestRealData.*|TestPowerCuts.*

@@ -8,8 +8,8 @@ import (
 
 	bacnetsim "banyan/internal/bacnet/simulated"
 	"banyan/internal/bacnet/wire"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )

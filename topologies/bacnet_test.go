@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"banyan/durable"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/sys/atomicfile"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 
@@ -169,7 +169,7 @@ func (b *bacnetTrial) acknowledges() {
 
 func (b *bacnetTrial) endsOverrides() {
 	cut := func(address string) {
-		b.must(durable.Replace(filepath.Join(b.dir("site", 0), "cut"), []byte(address), 0o600))
+		b.must(atomicfile.Replace(filepath.Join(b.dir("site", 0), "cut"), []byte(address), 0o600))
 	}
 	override := func(length string) {
 		b.until("an override", func() error { return b.command(b.operator, damperAtHQ, "write", "value=70", "for="+length) })

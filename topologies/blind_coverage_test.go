@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 func TestCoverageShowsWhereABlindLimitWouldGoUnheard(t *testing.T) {

@@ -19,9 +19,9 @@ import (
 	"banyan/devices/devicetest"
 	controller "banyan/internal/bacnet/simulated"
 	"banyan/internal/bacnet/wire"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
+	"banyan/internal/testing/waittest"
 	"banyan/proto/apiv1"
 	"banyan/topologies/internal/refsite"
 

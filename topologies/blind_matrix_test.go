@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/rest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/proto/apiv1"
-	"banyan/rest"
 	"banyan/server"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 func TestLimitOnAModelIsAsBlindAsItsSources(t *testing.T) {

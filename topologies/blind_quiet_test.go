@@ -13,7 +13,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/bacnet"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/proto/apiv1"
 	"banyan/server"
 	"banyan/topologies/internal/refbuilding"

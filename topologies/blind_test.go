@@ -14,7 +14,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/http"
 	"banyan/devices/push"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // upgradeFrom restarts a node as if a release without a built-in alert had run it until now.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // TestValueThatNoLimitEverJudgedIsNotBlind has values of good quality, with history, that a limit cannot use.

@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
-	"banyan/internal/seedtest"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
+	"banyan/internal/testing/seedtest"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 
 	"github.com/eclipse/paho.mqtt.golang/packets"

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/topologies/internal/refbuilding"
 
@@ -76,5 +76,5 @@ func writeSettings(file string, contexts []demoContext) error {
 	if err != nil {
 		return err
 	}
-	return durable.Replace(file, append([]byte("version: 1\npath: /\n"), source...), 0o644)
+	return atomicfile.Replace(file, append([]byte("version: 1\npath: /\n"), source...), 0o644)
 }

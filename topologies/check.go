@@ -3,9 +3,9 @@ package topologies
 import (
 	"slices"
 
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
 	"banyan/server"
-	"banyan/yamlfile"
 )
 
 // check reports contradictions in the topology. Entries that failed to parse were reported earlier

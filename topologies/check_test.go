@@ -12,8 +12,8 @@ import (
 	"banyan/devices"
 	"banyan/devices/host"
 	"banyan/devices/simulator"
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
-	"banyan/yamlfile"
 )
 
 var update = flag.Bool("update", false, "write what is found as what is wanted")

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 	"banyan/proto/apiv1"
 )
 

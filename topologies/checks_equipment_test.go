@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
-	"banyan/profiles"
+	"banyan/devices/profiles"
+	"banyan/internal/testing/needs"
 	"banyan/proto/apiv1"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // A device that restarts lists its ports late. One that then is down has failed, and is not unused.

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/internal/httpclient"
+	"banyan/internal/net/httpclient"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/apiv1"

@@ -18,9 +18,9 @@ import (
 	"time"
 
 	"banyan/failover"
-	"banyan/fault/disk"
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/fault/disk"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )

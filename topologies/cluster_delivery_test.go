@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 )
 

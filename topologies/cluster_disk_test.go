@@ -11,13 +11,13 @@ import (
 	"testing"
 	"time"
 
-	"banyan/backup"
 	"banyan/failover"
-	"banyan/fault/disk"
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/fault/disk"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/store/backup"
 )
 
 const threeMembers = "network: three\nnodes:\n  hq: {members: 3, devices: {/devices/sim: {kind: simulator}}}\n"

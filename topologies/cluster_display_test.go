@@ -3,7 +3,7 @@ package topologies
 import (
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )

@@ -19,9 +19,9 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/host"
-	"banyan/durable"
 	"banyan/failover"
-	"banyan/internal/waittest"
+	"banyan/internal/sys/atomicfile"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/server"
 )
@@ -330,7 +330,7 @@ func (c *clusterTrial) cut(node string, from int, to ...int) {
 	for _, i := range to {
 		addresses = append(addresses, c.state.Nodes[node].processes()[i].Cluster)
 	}
-	c.must(durable.Replace(filepath.Join(c.n.nodeDir(processName(node, from)), "cut"), []byte(strings.Join(addresses, " ")), 0o600))
+	c.must(atomicfile.Replace(filepath.Join(c.n.nodeDir(processName(node, from)), "cut"), []byte(strings.Join(addresses, " ")), 0o600))
 }
 
 var systemPath = model.MustPath("/system")
@@ -366,5 +366,5 @@ func (c *clusterTrial) replace(node string, index int) {
 		})
 		return err
 	})
-	c.must(durable.Replace(filepath.Join(c.n.nodeDir(name), "node.yaml"), nodeConfig(name, m), 0o600))
+	c.must(atomicfile.Replace(filepath.Join(c.n.nodeDir(name), "node.yaml"), nodeConfig(name, m), 0o600))
 }

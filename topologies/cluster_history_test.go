@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // The history of a cluster spans its failover, and so does the copy at hq, which outlives the cluster.

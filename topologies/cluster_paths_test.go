@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"banyan/failover"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/yamlfile"
 )
 
 // context reads an entry of a node's `contexts`. Only its form is checked here. Kinds and values

@@ -13,10 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/rest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 	"banyan/proto/apiv1"
-	"banyan/rest"
 )
 
 // topicInbox is an ntfy server. A topic is NODE-RECEIVER, and those that end in "broken" are refused.

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/rest"
+	"banyan/internal/testing/needs"
 	"banyan/proto/apiv1"
-	"banyan/rest"
 )
 
 func (n *alertNetwork) coverage(place, query string) *rest.Coverage {

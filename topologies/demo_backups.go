@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"banyan/backup"
 	"banyan/model"
 	"banyan/server"
+	"banyan/store/backup"
 )
 
 // shareRecoveryKey gives the city's nodes one recovery key, so that each sends backups to the tier above.

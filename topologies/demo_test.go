@@ -17,7 +17,7 @@ import (
 	"time"
 	"unsafe"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )

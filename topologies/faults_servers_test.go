@@ -21,7 +21,7 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 
 	"github.com/godbus/dbus/v5"
 )

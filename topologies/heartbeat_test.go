@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // withHeartbeat is withRota with a heartbeat at berlin. expect waits for it, and checks why it has stopped, or with "" that it has not.

@@ -12,9 +12,9 @@ import (
 	"sync"
 
 	"banyan/failover"
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
 	"banyan/server"
-	"banyan/yamlfile"
 
 	"go.yaml.in/yaml/v4"
 )

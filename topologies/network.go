@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
 	"banyan/server"
-	"banyan/yamlfile"
 )
 
 // Config configures a network that runs as processes.
@@ -322,7 +322,7 @@ func (n *Network) client(ctx context.Context, node string, entry *nodeState, use
 	}
 	token, err := c.login(ctx, user, strings.TrimSpace(string(password)))
 	if err == nil {
-		err = durable.Replace(session, []byte(token+"\n"), 0o600)
+		err = atomicfile.Replace(session, []byte(token+"\n"), 0o600)
 	}
 	if err != nil {
 		c.Close()

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/proto/apiv1"
 	"banyan/topologies/internal/refsite"
 )

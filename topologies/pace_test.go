@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 const paces = `

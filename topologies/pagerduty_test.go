@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/desktest"
-	"banyan/internal/needs"
+	"banyan/internal/testing/desktest"
+	"banyan/internal/testing/needs"
 	"banyan/proto/apiv1"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
 	"banyan/server"
-	"banyan/yamlfile"
 
 	"go.yaml.in/yaml/v4"
 )

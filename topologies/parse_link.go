@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
 	"banyan/server"
-	"banyan/yamlfile"
 
 	"go.yaml.in/yaml/v4"
 )

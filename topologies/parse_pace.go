@@ -4,9 +4,9 @@ import (
 	"strconv"
 	"time"
 
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
 	"banyan/server"
-	"banyan/yamlfile"
 
 	"go.yaml.in/yaml/v4"
 )

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
 	"banyan/server"
-	"banyan/yamlfile"
 )
 
 // ruleSection describes a section whose contexts are declared by name. They are created in a fixed

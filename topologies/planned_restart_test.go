@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 func (n *alertNetwork) stopAsPlanned(node string) {

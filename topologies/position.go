@@ -4,9 +4,9 @@ import (
 	"context"
 	"strings"
 
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/yamlfile"
 
 	"go.yaml.in/yaml/v4"
 )

@@ -10,13 +10,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/follow"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/pki"
 	"banyan/proto"
 	"banyan/proto/linkv1"
 	"banyan/tree"
+	"banyan/tree/subscription"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -164,7 +164,7 @@ func (p *Probes) join(ctx context.Context, number int) (*probe, error) {
 	known[peer.Node] = peer.Root
 	pr.hub.Reconcile([]peering.LinkConfig{{
 		Name: "centre", Peer: peer.Node, Role: pki.RoleProvider, Dials: true, Addresses: token.Addresses,
-		Exports: []peering.Export{{Name: "all", View: follow.NewView(pr.tree, model.Root, Everything{})}},
+		Exports: []peering.Export{{Name: "all", View: subscription.NewView(pr.tree, model.Root, Everything{})}},
 	}})
 	return pr, nil
 }

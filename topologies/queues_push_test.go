@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 func TestQueuePushes(t *testing.T) {

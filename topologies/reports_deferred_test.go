@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // deferringServer is an SMTP server that defers full@example.com until it is told otherwise.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 )
 
 func TestHeavySenderInfluxClient(t *testing.T) {

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/desktest"
-	"banyan/internal/diskspace"
-	"banyan/internal/needs"
+	"banyan/internal/sys/diskspace"
+	"banyan/internal/testing/desktest"
+	"banyan/internal/testing/needs"
 	"banyan/proto/apiv1"
 )
 

@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/desktest"
+	"banyan/devices/profiles"
+	"banyan/internal/testing/desktest"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // serveBriefly keeps no connection open, since virtual time stands still while one is.

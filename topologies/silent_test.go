@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 )
 
 // The matrix crosses every kind of call for help with every pair of hindrances. A hindrance acts on the

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 func TestHeavyHistorySinkAcrossAFailover(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/topologies/internal/refsite"
 )
@@ -60,7 +60,7 @@ func ServeSite(ctx context.Context, cfg SiteConfig) error {
 		defer agent.Close()
 		settings = fmt.Appendf(settings, entry, fmt.Sprint("recording-", i+1), "recording", agent.Address())
 	}
-	if err := durable.Replace(cfg.Settings, settings, 0o644); err != nil {
+	if err := atomicfile.Replace(cfg.Settings, settings, 0o644); err != nil {
 		return err
 	}
 	cfg.Progress(fmt.Sprintf("%d devices answer; add them to a node with `banyan apply %s`", len(site.Devices())+len(cfg.Recordings), cfg.Settings))

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/proto/apiv1"
 
 	"github.com/klauspost/compress/snappy"

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 func TestSiteMoveKeepsTagsAndRestrictions(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 )
 
@@ -88,7 +88,7 @@ func (s *state) write(dir string) error {
 	if err != nil {
 		return err
 	}
-	return durable.Replace(filepath.Join(dir, stateFile), append(raw, '\n'), 0o600)
+	return atomicfile.Replace(filepath.Join(dir, stateFile), append(raw, '\n'), 0o600)
 }
 
 // lock keeps other programs from changing the network, and waits up to the timeout for one that is.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
-	"banyan/yamlfile"
 )
 
 // Topology is a network as a file declares it. One that Check returned is complete and without contradictions.

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
-	"banyan/rest"
+	"banyan/internal/rest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 
 	"github.com/google/go-cmp/cmp"
 )

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"banyan/internal/batchid"
-	"banyan/internal/needs"
+	"banyan/internal/rest"
+	"banyan/internal/testing/needs"
 	"banyan/proto/apiv1"
-	"banyan/rest"
 )
 
 const kielRoot = "/north/sites/kiel"

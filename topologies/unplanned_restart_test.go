@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // A site that has dialled in vain waits up to 10 s before it tries again, which is all of the delay of link-down.

@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/server"
 )
@@ -76,7 +76,7 @@ func claimDir(cfg *Config, topology *Topology) error {
 			return err
 		}
 	}
-	if err := durable.Replace(filepath.Join(dir, topologyFile), topology.Source, 0o600); err != nil {
+	if err := atomicfile.Replace(filepath.Join(dir, topologyFile), topology.Source, 0o600); err != nil {
 		return err
 	}
 	return s.write(dir)
@@ -142,7 +142,7 @@ func (n *Network) initNode(ctx context.Context, s *state, node *Node) error {
 	if err != nil {
 		return err
 	}
-	if err := durable.Replace(n.passwordFile(node.Name, made.AdminName), []byte(made.Password+"\n"), 0o600); err != nil {
+	if err := atomicfile.Replace(n.passwordFile(node.Name, made.AdminName), []byte(made.Password+"\n"), 0o600); err != nil {
 		return err
 	}
 	entry.Ready = true
@@ -223,7 +223,7 @@ func (n *Network) startNode(ctx context.Context, node *Node, entry *nodeState) e
 func (n *Network) startOnce(ctx context.Context, name string, entry *nodeState) error {
 	dir := n.nodeDir(name)
 	config := filepath.Join(dir, "node.yaml")
-	if err := durable.Replace(config, nodeConfig(name, entry), 0o600); err != nil {
+	if err := atomicfile.Replace(config, nodeConfig(name, entry), 0o600); err != nil {
 		return err
 	}
 	before := fileSize(n.logFile(name))
@@ -368,7 +368,7 @@ func (n *Network) password(node, user string) (string, bool, error) {
 		return "", false, err
 	}
 	generated := rand.Text()
-	return generated, true, durable.Replace(n.passwordFile(node, user), []byte(generated+"\n"), 0o600)
+	return generated, true, atomicfile.Replace(n.passwordFile(node, user), []byte(generated+"\n"), 0o600)
 }
 
 // updatePeerAddresses gives dialling nodes the current addresses of peers that were started. A stopped

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
 	"banyan/internal/release"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/proto/apiv1"
 	"banyan/topologies/internal/refsite"
 )

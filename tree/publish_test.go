@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 )
 

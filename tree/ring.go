@@ -5,7 +5,7 @@ import (
 	"time"
 	"weak"
 
-	"banyan/fault"
+	"banyan/internal/fault"
 	"banyan/model"
 )
 

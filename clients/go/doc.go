@@ -1,5 +1,5 @@
 // Package banyan is a client of a node's REST API, for Go programs that do not want gRPC.
-// client.gen.go is generated from the OpenAPI document (rest/openapi.yaml); events.go adds
+// client.gen.go is generated from the OpenAPI document (internal/rest/openapi.yaml); events.go adds
 // authentication and the reading of server-sent events. The package does not import any of the node's
 // code, so it can be copied elsewhere unchanged.
 //

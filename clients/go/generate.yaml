@@ -1,4 +1,4 @@
-# How the Go client is made from rest/openapi.yaml; see tools/generate.
+# How the Go client is made from internal/rest/openapi.yaml; see tools/generate.
 package: banyan
 generate:
   models: true

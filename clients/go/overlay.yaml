@@ -1,4 +1,4 @@
-# What the Go generator is told otherwise than rest/openapi.yaml says. It makes a page of code for each status that an operation may answer with, all
+# What the Go generator is told otherwise than internal/rest/openapi.yaml says. It makes a page of code for each status that an operation may answer with, all
 # of them with the same Problem: one for the rest is enough. And it would make a value a union of nameless types, where raw JSON is easier to use.
 overlay: 1.0.0
 info: {title: banyan for Go, version: 1.0.0}

@@ -22,8 +22,8 @@ import (
 	"banyan/cmd/banyan/internal/contexts"
 	"banyan/devices"
 	"banyan/devices/simulator"
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 	"banyan/server"
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // upgradeSteps lists the examples of the last release's manual that differ today. Each replaces a text of a

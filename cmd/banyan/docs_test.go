@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // TestDocs runs the examples in the documentation: each page from top to bottom, in its own shell

@@ -9,7 +9,7 @@ import (
 
 	"banyan/cmd/banyan/internal/admin"
 	"banyan/cmd/banyan/internal/setup"
-	"banyan/doctor"
+	"banyan/internal/doctor"
 )
 
 func TestDoctorReportsAHungDisk(t *testing.T) {

@@ -17,9 +17,9 @@ import (
 	"testing"
 
 	"banyan/devices/prometheus"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
+	"banyan/internal/testing/waittest"
 
 	"github.com/google/go-cmp/cmp"
 )

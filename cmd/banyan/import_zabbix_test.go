@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 
 	"github.com/rogpeppe/go-internal/testscript"
 )

@@ -18,9 +18,9 @@ import (
 	"banyan/cmd/banyan/internal/admin"
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/cmd/banyan/internal/setup"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
+	"banyan/internal/testing/waittest"
 )
 
 const firstPassword = "correct horse battery"

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 const shopSettings = `version: 1

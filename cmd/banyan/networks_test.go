@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 
 	"github.com/twmb/franz-go/pkg/kfake"
 )

@@ -15,7 +15,7 @@ import (
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/cmd/banyan/internal/sdnotify"
 	"banyan/cmd/banyan/internal/setup"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/server"
 )
 

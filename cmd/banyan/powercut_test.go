@@ -15,9 +15,9 @@ import (
 
 	"banyan/cmd/banyan/internal/admin"
 	"banyan/cmd/banyan/internal/setup"
-	"banyan/fault/disk"
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/fault/disk"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 )
 
 // outage is a machine that runs one command and then loses power.

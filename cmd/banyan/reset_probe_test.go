@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"banyan/cmd/banyan/internal/setup"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 func TestHeavyFleetResetCopyJoinsWithTheTokenOfItsImage(t *testing.T) {

@@ -30,6 +30,6 @@ func TestStartAllocatesLittle(t *testing.T) {
 		}
 	}
 	if total == 0 || total > most {
-		t.Errorf("the initialisers of our packages allocate %d bytes, want at most %d; see internal/lazyregexp. The largest:\n%s", total, most, strings.Join(large, "\n"))
+		t.Errorf("the initialisers of our packages allocate %d bytes, want at most %d; see internal/text/lazyregexp. The largest:\n%s", total, most, strings.Join(large, "\n"))
 	}
 }

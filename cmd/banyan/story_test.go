@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"banyan/cmd/banyan/internal/cli"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 	"banyan/pki"
 
 	"github.com/google/go-cmp/cmp"

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/egress"
+	"banyan/internal/net/egress"
 
 	amqp091 "github.com/rabbitmq/amqp091-go"
 )

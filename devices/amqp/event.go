@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"banyan/devices/internal/mapping"
-	"banyan/internal/severity"
+	"banyan/internal/text/severity"
 	"banyan/model"
 
 	amqp091 "github.com/rabbitmq/amqp091-go"

@@ -13,7 +13,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/bacnet/internal/client"
 	"banyan/internal/bacnet/wire"
-	"banyan/internal/clip"
+	"banyan/internal/text/clip"
 	"banyan/model"
 )
 

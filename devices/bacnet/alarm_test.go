@@ -11,7 +11,7 @@ import (
 	"banyan/devices"
 	"banyan/internal/bacnet/simulated"
 	"banyan/internal/bacnet/wire"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 func (r *running) acknowledge(a devices.Alarm) error {

@@ -12,8 +12,8 @@ import (
 	"banyan/devices"
 	"banyan/devices/bacnet/internal/client"
 	"banyan/internal/bacnet/wire"
-	"banyan/internal/clip"
 	"banyan/internal/command"
+	"banyan/internal/text/clip"
 	"banyan/model"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"banyan/devices/bacnet/internal/client"
 	"banyan/internal/bacnet/wire"
-	"banyan/internal/clip"
+	"banyan/internal/text/clip"
 	"banyan/model"
 )
 

@@ -13,7 +13,7 @@ import (
 	"banyan/devices/devicetest"
 	"banyan/internal/bacnet/simulated"
 	"banyan/internal/bacnet/wire"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"banyan/internal/bacnet/simulated"
 	"banyan/internal/bacnet/wire"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 )
 

@@ -12,7 +12,7 @@ import (
 	"banyan/internal/bacnet/simulated"
 	"banyan/internal/bacnet/wire"
 	"banyan/internal/command"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 )
 

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/egress"
+	"banyan/internal/net/egress"
 
 	"github.com/pion/dtls/v4"
 	"github.com/pion/dtls/v4/pkg/crypto/ciphersuite"

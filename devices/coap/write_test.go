@@ -11,7 +11,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/devicetest"
 	"banyan/internal/command/commandtest"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 
 	"github.com/plgd-dev/go-coap/v3/message"

@@ -10,8 +10,8 @@ import (
 	"go.uber.org/goleak"
 
 	"banyan/devices"
-	"banyan/internal/cuttest"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/cuttest"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 )
 

@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"banyan/condition"
 	"banyan/devices"
+	"banyan/devices/profiles"
+	"banyan/internal/condition"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // Checker evaluates a device's checks on what a Recorder holds, without delays and hysteresis. It

@@ -7,7 +7,7 @@ import (
 )
 
 // FreePort returns a TCP port of 127.0.0.1 that is unused, for a server that cannot listen on port 0.
-// Another test can take the port first. Tests in this module use internal/porttest, which holds it
+// Another test can take the port first. Tests in this module use internal/testing/porttest, which holds it
 // but needs a server that sets SO_REUSEADDR.
 func FreePort(t testing.TB) string {
 	t.Helper()

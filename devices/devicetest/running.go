@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/waittest"
+	"banyan/devices/profiles"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // OneProfile is a registry with a single profile, which it returns for every name.

@@ -11,8 +11,8 @@ import (
 	"net/netip"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // Kind is the driver's kind.

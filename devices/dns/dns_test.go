@@ -17,8 +17,8 @@ import (
 	"banyan/devices"
 	"banyan/devices/devicetest"
 	driver "banyan/devices/dns"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 	"banyan/model"
 )
 

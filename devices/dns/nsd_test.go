@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 )
 
 // nsd is a real name server of the test's own, which has the zones example.org and 2.0.192.in-addr.arpa.

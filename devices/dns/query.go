@@ -15,7 +15,7 @@ import (
 	"github.com/miekg/dns"
 
 	"banyan/devices"
-	"banyan/egress"
+	"banyan/internal/net/egress"
 	"banyan/model"
 )
 

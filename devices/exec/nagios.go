@@ -11,8 +11,8 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/internal/perfdata"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // NagiosKind is the kind of devices that run a Nagios plugin.

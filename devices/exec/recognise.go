@@ -10,8 +10,8 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/internal/perfdata"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // variablePluginOutput follows the points of an exec device, unless one of them has this name.

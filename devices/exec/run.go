@@ -17,7 +17,7 @@ import (
 	"syscall"
 	"time"
 
-	"banyan/internal/sandbox"
+	"banyan/internal/sys/sandbox"
 	"banyan/model"
 )
 

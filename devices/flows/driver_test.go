@@ -5,7 +5,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/porttest"
 	"banyan/model"
 )
 

@@ -16,9 +16,9 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 )
 

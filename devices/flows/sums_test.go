@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"testing"
 
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 )
 

@@ -7,8 +7,8 @@ import (
 	"github.com/shirou/gopsutil/v4/process"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 var _ devices.Checked = (*device)(nil)

@@ -14,8 +14,8 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
-	"banyan/internal/cuttest"
-	"banyan/internal/needs"
+	"banyan/internal/testing/cuttest"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 )
 

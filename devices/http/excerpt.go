@@ -11,7 +11,7 @@ import (
 	"golang.org/x/net/html"
 
 	"banyan/devices"
-	"banyan/internal/clip"
+	"banyan/internal/text/clip"
 )
 
 // maxExcerpt limits the quote from an error page, in bytes.

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/clip"
+	"banyan/internal/text/clip"
 	"banyan/model"
 )
 

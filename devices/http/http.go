@@ -17,9 +17,9 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/internal/mapping"
-	"banyan/internal/httpclient"
+	"banyan/devices/profiles"
+	"banyan/internal/net/httpclient"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // Kind is the driver's kind.

@@ -22,8 +22,8 @@ import (
 	"banyan/devices"
 	"banyan/devices/devicetest"
 	"banyan/devices/http"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 	"banyan/model"
 )
 

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 )
 
 // nginx is a real web server of the test's own.

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"banyan/devices"
-	"banyan/egress"
-	"banyan/internal/httpclient"
+	"banyan/internal/net/egress"
+	"banyan/internal/net/httpclient"
 )
 
 // options are the settings in Go's types.

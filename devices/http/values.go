@@ -11,8 +11,8 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/internal/mapping"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 
 	"github.com/theory/jsonpath"
 	"github.com/theory/jsonpath/spec"

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"banyan/devices/devicetest"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 const shopProfile = `kind: http

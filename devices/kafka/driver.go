@@ -20,7 +20,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/internal/consumer"
-	"banyan/internal/connection"
+	"banyan/internal/net/connection"
 	"banyan/model"
 )
 

@@ -21,9 +21,9 @@ import (
 	"banyan/devices/devicetest"
 	"banyan/devices/internal/consumer"
 	"banyan/devices/internal/consumertest"
-	"banyan/egress"
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/net/egress"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 )
 

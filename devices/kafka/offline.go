@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"banyan/profiles"
+	"banyan/devices/profiles"
 )
 
 // leaderTimeout is how long a partition's silent leader may delay the start of the others.

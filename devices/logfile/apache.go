@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"strings"
 
-	"banyan/internal/severity"
+	"banyan/internal/text/severity"
 	"banyan/model"
 )
 

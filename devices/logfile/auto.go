@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"strings"
 
-	"banyan/internal/severity"
-	"banyan/logging/dialect"
+	"banyan/internal/text/dialect"
+	"banyan/internal/text/severity"
 	"banyan/model"
 )
 

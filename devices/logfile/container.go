@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"strings"
 
-	"banyan/logging/dialect"
+	"banyan/internal/text/dialect"
 	"banyan/model"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/sandbox"
+	"banyan/internal/sys/sandbox"
 	"banyan/model"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 	"unicode/utf16"
 
-	"banyan/internal/waittest"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 )
 

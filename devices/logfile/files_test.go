@@ -10,8 +10,8 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
-	"banyan/internal/seedtest"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/seedtest"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 )
 

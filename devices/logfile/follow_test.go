@@ -18,9 +18,9 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 )
 

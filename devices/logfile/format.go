@@ -3,7 +3,7 @@ package logfile
 import (
 	"strings"
 
-	"banyan/logging/dialect"
+	"banyan/internal/text/dialect"
 	"banyan/model"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/logging/dialect"
+	"banyan/internal/text/dialect"
 	"banyan/model"
 )
 

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 )
 

@@ -3,7 +3,7 @@ package logfile
 import (
 	"regexp"
 
-	"banyan/internal/severity"
+	"banyan/internal/text/severity"
 	"banyan/model"
 )
 

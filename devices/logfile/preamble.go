@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"banyan/internal/severity"
+	"banyan/internal/text/severity"
 	"banyan/model"
 )
 

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/shipper"
-	"banyan/logging/dialect"
+	"banyan/internal/text/dialect"
+	"banyan/internal/text/shipper"
 	"banyan/model"
 )
 

@@ -3,7 +3,7 @@ package logfile
 import (
 	"strings"
 
-	"banyan/internal/severity"
+	"banyan/internal/text/severity"
 	"banyan/model"
 )
 

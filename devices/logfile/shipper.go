@@ -1,8 +1,8 @@
 package logfile
 
 import (
-	"banyan/internal/shipper"
-	"banyan/logging/dialect"
+	"banyan/internal/text/dialect"
+	"banyan/internal/text/shipper"
 	"banyan/model"
 )
 

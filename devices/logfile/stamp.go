@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"banyan/logging/dialect"
+	"banyan/internal/text/dialect"
 	"banyan/model"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"banyan/logging/dialect"
+	"banyan/internal/text/dialect"
 )
 
 // flushMode says how to treat incomplete data at the end of a file.

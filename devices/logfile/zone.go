@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"banyan/logging/dialect"
+	"banyan/internal/text/dialect"
 	"banyan/model"
 )
 

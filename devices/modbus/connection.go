@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/egress"
 	"banyan/internal/command"
+	"banyan/internal/net/egress"
 	"banyan/model"
 )
 

@@ -21,10 +21,10 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/devices/profiles"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 var _ devices.Shaper = (*device)(nil)
@@ -44,7 +44,7 @@ func registry(t testing.TB, more map[string]string) *profiles.Registry {
 			t.Fatal(err)
 		}
 	}
-	shipped, err := os.ReadFile("../../profiles/shipped/power-meter.yaml")
+	shipped, err := os.ReadFile("../profiles/shipped/power-meter.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"strings"
 
+	"banyan/devices/profiles"
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
-	"banyan/profiles"
-	"banyan/yamlfile"
 )
 
 // Keys that this driver adds to profiles.

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"banyan/internal/sandbox"
+	"banyan/internal/sys/sandbox"
 )
 
 var speeds = map[int]uint32{

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 
 	"golang.org/x/sys/unix"

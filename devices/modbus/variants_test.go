@@ -15,9 +15,9 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
-	"banyan/internal/needs"
+	"banyan/devices/profiles"
+	"banyan/internal/testing/needs"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // bank is the registers of a test's device. Register n holds n until it is written.

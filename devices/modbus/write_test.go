@@ -8,7 +8,7 @@ import (
 	"banyan/devices/devicetest"
 	"banyan/internal/command"
 	"banyan/internal/command/commandtest"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 )
 

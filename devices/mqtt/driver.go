@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/internal/command"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // Kind is the driver's kind.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // publisher is a client of a gateway.

@@ -15,10 +15,10 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/devices/profiles"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // mosquitto is a broker of the test's own.

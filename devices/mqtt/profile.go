@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"banyan/devices/internal/mapping"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 
 	"github.com/theory/jsonpath"
 )

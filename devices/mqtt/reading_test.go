@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // told is a profile's view that is fed messages without a broker.

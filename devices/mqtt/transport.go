@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/egress"
-	"banyan/internal/httpclient"
+	"banyan/internal/net/egress"
+	"banyan/internal/net/httpclient"
 
 	"github.com/coder/websocket"
 )

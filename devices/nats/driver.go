@@ -9,8 +9,8 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/internal/consumer"
-	"banyan/internal/connection"
-	"banyan/internal/lazyregexp"
+	"banyan/internal/net/connection"
+	"banyan/internal/text/lazyregexp"
 	"banyan/model"
 )
 

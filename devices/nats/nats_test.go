@@ -14,8 +14,8 @@ import (
 	"banyan/devices/devicetest"
 	"banyan/devices/internal/consumer"
 	"banyan/devices/internal/consumertest"
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 )
 

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"banyan/egress"
+	"banyan/internal/net/egress"
 
 	"github.com/gopcua/opcua/ua"
 	"github.com/gopcua/opcua/uacp"

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/porttest"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/porttest"
+	"banyan/internal/testing/waittest"
 
 	"github.com/gopcua/opcua/uacp"
 )

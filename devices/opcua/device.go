@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/internal/command"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // device shares one session between its polls, which check the server, and its subscription.

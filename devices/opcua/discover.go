@@ -6,8 +6,8 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/internal/mapping"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 
 	"github.com/gopcua/opcua/id"
 	"github.com/gopcua/opcua/ua"

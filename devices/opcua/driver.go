@@ -11,9 +11,9 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/internal/mapping"
+	"banyan/devices/profiles"
 	"banyan/internal/command"
 	"banyan/model"
-	"banyan/profiles"
 
 	"github.com/gopcua/opcua/ua"
 )

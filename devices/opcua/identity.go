@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 )
 
 // identityFile, in the node's directory, holds the generated key and certificate.
@@ -104,7 +104,7 @@ func storedIdentity(file string) ([]byte, error) {
 	both, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		if both, err = generateIdentity(); err == nil {
-			err = durable.Create(file, both, 0o600)
+			err = atomicfile.Create(file, both, 0o600)
 		}
 	}
 	if err == nil {

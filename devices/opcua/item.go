@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 
 	"github.com/gopcua/opcua/ua"
 )

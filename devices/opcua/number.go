@@ -8,8 +8,8 @@ import (
 	"strconv"
 
 	"banyan/devices/internal/mapping"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 var errRounded = errors.New("the variable's type cannot hold the value exactly; a profile can read it with another type")

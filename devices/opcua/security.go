@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/capool"
+	"banyan/internal/net/capool"
 
 	"github.com/gopcua/opcua/ua"
 )

@@ -11,8 +11,8 @@ import (
 	"unicode/utf8"
 
 	"banyan/devices/internal/mapping"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 
 	"github.com/gopcua/opcua/ua"
 )

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 
 	"github.com/gopcua/opcua/ua"
 )

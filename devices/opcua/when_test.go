@@ -7,8 +7,8 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 
 	"github.com/gopcua/opcua/ua"
 )

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 
 	"github.com/gopcua/opcua/ua"
 )

@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/egress"
+	"banyan/devices/profiles"
+	"banyan/internal/net/egress"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // Kind is the driver's kind.

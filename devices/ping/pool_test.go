@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // a round of a few probes to one target, sent at known times, without a socket.

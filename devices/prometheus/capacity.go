@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/memlimit"
+	"banyan/internal/sys/memlimit"
 )
 
 const (

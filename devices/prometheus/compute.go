@@ -6,10 +6,10 @@ import (
 	"regexp"
 	"slices"
 
-	"banyan/condition"
 	"banyan/devices"
+	"banyan/devices/profiles"
+	"banyan/internal/condition"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // formula is a point's compute expression.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // knownExporters lists the profiles that are applied automatically, each with the metric by which its

@@ -12,7 +12,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
-	"banyan/profiles"
+	"banyan/devices/profiles"
 )
 
 const linuxHost = `node_exporter_build_info{version="1.8.0"} 1
@@ -22,7 +22,7 @@ node_filesystem_size_bytes{mountpoint="/"} 100
 
 // TestKnownExporterIsDetected compares each device with one of a driver that has no profiles.
 func TestKnownExporterIsDetected(t *testing.T) {
-	source, err := os.ReadFile("../../profiles/shipped/node-exporter.yaml")
+	source, err := os.ReadFile("../profiles/shipped/node-exporter.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}

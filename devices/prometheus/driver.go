@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/httpclient"
+	"banyan/devices/profiles"
+	"banyan/internal/net/httpclient"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // Kind is the driver's kind.

@@ -15,19 +15,19 @@ import (
 	"testing"
 	"time"
 
-	"banyan/condition"
 	"banyan/devices"
 	"banyan/devices/devicetest"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/devices/profiles"
+	"banyan/internal/condition"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // exporter opens a device with a shipped profile.
 func exporter(t *testing.T, profile, url string) (*device, *devicetest.Recorder) {
 	t.Helper()
-	source, err := os.ReadFile("../../profiles/shipped/" + profile + ".yaml")
+	source, err := os.ReadFile("../profiles/shipped/" + profile + ".yaml")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"context"
 
-	"banyan/internal/memguard"
-	"banyan/internal/memlimit"
+	"banyan/internal/sys/memguard"
+	"banyan/internal/sys/memlimit"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/memguard"
+	"banyan/internal/sys/memguard"
 	"banyan/model"
 )
 

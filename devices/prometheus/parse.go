@@ -11,8 +11,8 @@ import (
 	"strconv"
 	"strings"
 
-	"banyan/internal/clip"
-	"banyan/internal/memguard"
+	"banyan/internal/sys/memguard"
+	"banyan/internal/text/clip"
 	"banyan/model"
 
 	names "github.com/prometheus/common/model"

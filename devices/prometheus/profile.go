@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // Keys that this driver adds to profiles.

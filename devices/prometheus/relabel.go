@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"banyan/internal/relabeling"
+	"banyan/internal/prometheus/relabeling"
 	"banyan/model"
 
 	names "github.com/prometheus/common/model"

@@ -7,7 +7,7 @@ import (
 	"weak"
 
 	"banyan/devices"
-	"banyan/internal/clip"
+	"banyan/internal/text/clip"
 	"banyan/model"
 )
 

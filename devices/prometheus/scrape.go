@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/memguard"
+	"banyan/internal/sys/memguard"
 	"banyan/model"
 
 	"github.com/klauspost/compress/gzip"

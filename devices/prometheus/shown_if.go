@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // shownFor is how long a row is still shown after it last met shown_if, so that its alert clears

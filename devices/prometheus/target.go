@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/relabeling"
+	"banyan/internal/prometheus/relabeling"
 	"banyan/model"
 
 	names "github.com/prometheus/common/model"

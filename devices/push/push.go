@@ -10,8 +10,8 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/internal/mapping"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // Names that the node's routes use.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"banyan/devices/devicetest"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 )
 

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/fault"
 	"banyan/internal/command"
+	"banyan/internal/fault"
 	"banyan/model"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/clip"
+	"banyan/internal/text/clip"
 	"banyan/model"
 )
 

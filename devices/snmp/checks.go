@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 var _ devices.Checked = (*device)(nil)

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"banyan/devices"
-	"banyan/profiles"
+	"banyan/devices/profiles"
 )
 
 // CEL conditions for the reasons why a UPS may use its battery although it has mains power.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"banyan/profiles"
+	"banyan/devices/profiles"
 )
 
 // partChecks names the check that is made for each sensor, fan or power supply of a health source.

@@ -3,7 +3,7 @@ package snmp
 import (
 	"fmt"
 
-	"banyan/profiles"
+	"banyan/devices/profiles"
 )
 
 // physicalPort is a CEL condition that excludes interfaces that only mirror the state and traffic of

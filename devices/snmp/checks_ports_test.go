@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	cel "banyan/condition"
-	"banyan/internal/needs"
+	cel "banyan/internal/condition"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 )
 

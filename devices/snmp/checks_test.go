@@ -7,12 +7,12 @@ import (
 	"testing"
 	"time"
 
-	cel "banyan/condition"
 	"banyan/devices"
 	"banyan/devices/devicetest"
-	"banyan/internal/needs"
+	"banyan/devices/profiles"
+	cel "banyan/internal/condition"
+	"banyan/internal/testing/needs"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // watched is a device whose checks a test follows from poll to poll.

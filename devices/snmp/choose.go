@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/profiles"
+	"banyan/devices/profiles"
 )
 
 // fallbackProfile is for devices that no other profile fits.

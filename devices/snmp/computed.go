@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // checkComputed parses the keys no_value, preprocess, compute and suffix. all has the point and its

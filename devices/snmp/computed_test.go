@@ -4,7 +4,7 @@ import (
 	"math"
 	"testing"
 
-	"banyan/profiles"
+	"banyan/devices/profiles"
 )
 
 func TestACounterOfAnotherTypeIsNotItsOwnRate(t *testing.T) {

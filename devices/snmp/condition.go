@@ -5,8 +5,8 @@ import (
 	"regexp"
 	"slices"
 
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // ref names a column of a table, or a point of the device.

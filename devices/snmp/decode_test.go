@@ -9,8 +9,8 @@ import (
 
 	"github.com/gosnmp/gosnmp"
 
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 func TestOIDs(t *testing.T) {

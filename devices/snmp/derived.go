@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // derivedKeys holds the keys of columns that are computed from other rows, for use in checks.

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/clip"
+	"banyan/devices/profiles"
+	"banyan/internal/text/clip"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // discoverTimeout is how long Discover waits for one answer.

@@ -12,9 +12,9 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
-	"banyan/internal/needs"
+	"banyan/devices/profiles"
+	"banyan/internal/testing/needs"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 const sampleProfile = `
@@ -56,7 +56,7 @@ var ofThisDriver = regexp.MustCompile(`(?m)^(kind|driver): snmp$`)
 // program. Those of other drivers need the checks of their drivers.
 func shippedProfiles(t testing.TB) *profiles.Registry {
 	t.Helper()
-	names, err := filepath.Glob("../../profiles/shipped/*.yaml")
+	names, err := filepath.Glob("../profiles/shipped/*.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}

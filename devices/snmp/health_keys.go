@@ -4,8 +4,8 @@ import (
 	"regexp"
 	"slices"
 
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // healthKeys are the keys of a profile's health section, in the order of healthVariables.

@@ -13,9 +13,9 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
-	"banyan/internal/needs"
+	"banyan/devices/profiles"
+	"banyan/internal/testing/needs"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // healthOf lists the health variables that a device supports, with the quality unless it is good.
@@ -196,7 +196,7 @@ func TestHealthMistakes(t *testing.T) {
 // FuzzProfile: a profile that passes the check can be planned and evaluated.
 func FuzzProfile(f *testing.F) {
 	for _, name := range []string{"juniper", "raritan", "host-resources", "eaton-mge"} {
-		source, err := os.ReadFile(filepath.Join("..", "..", "profiles", "shipped", name+".yaml"))
+		source, err := os.ReadFile(filepath.Join("..", "profiles", "shipped", name+".yaml"))
 		if err != nil {
 			f.Fatal(err)
 		}

@@ -7,7 +7,7 @@ import (
 	"unicode"
 
 	"banyan/devices"
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
 )
 
 // part is the physical or logical component behind a table row, such as a port or a fan. It keeps

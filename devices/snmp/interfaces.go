@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // ifColumns holds the indexes of the interface table's derived columns and of their inputs.

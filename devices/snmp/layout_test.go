@@ -3,7 +3,7 @@ package snmp
 import (
 	"testing"
 
-	"banyan/profiles"
+	"banyan/devices/profiles"
 )
 
 func TestLayoutsOfAllProfilesAreCombined(t *testing.T) {

@@ -3,7 +3,7 @@ package snmp
 import (
 	"slices"
 
-	"banyan/profiles"
+	"banyan/devices/profiles"
 )
 
 // merge adds the points, tables and health sources of all profiles in the plan. If two points or

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/lazyregexp"
+	"banyan/devices/profiles"
+	"banyan/internal/text/lazyregexp"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 const (

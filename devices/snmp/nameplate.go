@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/lazyregexp"
+	"banyan/devices/profiles"
+	"banyan/internal/text/lazyregexp"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // nameplate lists the variables that identify every device, each with its column of ENTITY-MIB.

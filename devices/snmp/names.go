@@ -4,8 +4,8 @@ import (
 	"errors"
 	"unicode"
 
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // MIBs translates between the names in MIB modules and OIDs, which are written without a leading dot.

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // oneName is a library that knows sysName.

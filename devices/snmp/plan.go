@@ -3,8 +3,8 @@ package snmp
 import (
 	"slices"
 
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // plan is what a poll reads from a device: the built-in profile merged with the device's own.

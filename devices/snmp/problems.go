@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"banyan/internal/clip"
+	"banyan/internal/text/clip"
 )
 
 // Limits of the variable problems.

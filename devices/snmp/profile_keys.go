@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // matchKeys are the keys of a profile's match section, which selects devices.

@@ -5,8 +5,8 @@ import (
 	"sync"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // Kind is the driver's kind.

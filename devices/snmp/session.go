@@ -12,7 +12,7 @@ import (
 	"github.com/gosnmp/gosnmp"
 
 	"banyan/devices"
-	"banyan/egress"
+	"banyan/internal/net/egress"
 	"banyan/model"
 )
 

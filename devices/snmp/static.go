@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // staticFor is how long static columns are cached while nothing suggests that they have changed.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // vanishedFor is how long a row that has disappeared is still shown.

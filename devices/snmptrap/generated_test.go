@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/seedtest"
 )
 
 // This BER encoder builds messages back to front, independently of the decoder.

@@ -11,8 +11,8 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/internal/mapping"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // session is a connection to a server.

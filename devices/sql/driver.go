@@ -18,10 +18,10 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/internal/mapping"
-	"banyan/egress"
-	"banyan/internal/sandbox"
+	"banyan/devices/profiles"
+	"banyan/internal/net/egress"
+	"banyan/internal/sys/sandbox"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // Kind is the driver's kind.

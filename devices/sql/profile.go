@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"banyan/devices/internal/mapping"
-	"banyan/profiles"
-	"banyan/yamlfile"
+	"banyan/devices/profiles"
+	"banyan/internal/text/yamlfile"
 )
 
 const (

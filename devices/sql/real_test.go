@@ -13,15 +13,15 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
-	"banyan/internal/needs"
+	"banyan/devices/profiles"
+	"banyan/internal/testing/needs"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 func shipped(t testing.TB) Driver {
 	folder := fstest.MapFS{}
 	for _, name := range []string{"postgresql.yaml", "mysql.yaml"} {
-		source, err := os.ReadFile(filepath.Join("../../profiles/shipped", name))
+		source, err := os.ReadFile(filepath.Join("../profiles/shipped", name))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"banyan/devices/internal/mapping"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // result is the outcome of one query. Values are the server's text, so no digit is lost; nil is NULL.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 func TestHeavyPostgreSQLWithBrokenArchiving(t *testing.T) {

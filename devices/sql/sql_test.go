@@ -10,10 +10,10 @@ import (
 	"testing"
 
 	"banyan/devices/devicetest"
-	"banyan/egress"
-	"banyan/internal/needs"
+	"banyan/devices/profiles"
+	"banyan/internal/net/egress"
+	"banyan/internal/testing/needs"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 func TestRefusedSettings(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/logging/dialect"
+	"banyan/internal/text/dialect"
 )
 
 // dialectMessages arrive on 15 January 2026 at a listener whose timezone is America/New_York. want is

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/capool"
-	"banyan/internal/shipper"
-	"banyan/logging/dialect"
+	"banyan/internal/net/capool"
+	"banyan/internal/text/dialect"
+	"banyan/internal/text/shipper"
 	"banyan/model"
 )
 

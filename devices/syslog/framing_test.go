@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/seedtest"
 )
 
 // framed are the messages in a stream that comes in parts of these sizes, pieces joined by "+".

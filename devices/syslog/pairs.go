@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/logging/dialect"
+	"banyan/internal/text/dialect"
 	"banyan/model"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"banyan/logging/dialect"
+	"banyan/internal/text/dialect"
 	"banyan/model"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // TestRealData reads real logs, of which somebody else has written down what each line says. DATA, a folder, comes from `make realdata`.

@@ -5,9 +5,9 @@ import (
 	"net/netip"
 	"time"
 
-	"banyan/aside"
 	"banyan/devices"
 	"banyan/internal/backoff"
+	"banyan/internal/sys/affinity"
 	"banyan/model"
 )
 
@@ -33,7 +33,7 @@ type recorder struct {
 	publish devices.Publisher
 	report  func(devices.Publisher) // publishes the counters
 
-	worker   aside.Worker
+	worker   affinity.Worker
 	events   []model.Event
 	scratch  scratch // memory for events
 	bytes    int

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 )
 

@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"banyan/doorstep"
 	"banyan/internal/backoff"
+	"banyan/internal/net/connlimit"
 )
 
 // A connection's buffer doubles whenever a read fills it. The largest holds the longest piece of a
@@ -26,7 +26,7 @@ func (d *device) accept(ctx context.Context, l net.Listener, tlsConfig *tls.Conf
 	var sessions sync.WaitGroup
 	defer sessions.Wait()
 	if tlsConfig != nil {
-		l = doorstep.New(l, doorstep.Config{})
+		l = connlimit.New(l, connlimit.Config{})
 	}
 	defer context.AfterFunc(ctx, func() { _ = l.Close() })()
 	for {
@@ -55,8 +55,8 @@ func (d *device) accept(ctx context.Context, l net.Listener, tlsConfig *tls.Conf
 
 // serve receives from a connection until it ends. It returns false if the connection was refused.
 func (d *device) serve(ctx context.Context, conn net.Conn, tlsConfig *tls.Config, to chan<- delivery) bool {
-	source := doorstep.Source(conn.RemoteAddr())
-	if limited, isTLS := conn.(*doorstep.Conn); isTLS {
+	source := connlimit.Source(conn.RemoteAddr())
+	if limited, isTLS := conn.(*connlimit.Conn); isTLS {
 		tlsConn := tls.Server(conn, tlsConfig)
 		err := tlsConn.HandshakeContext(ctx)
 		if hasExpired(err, tlsConfig.ClientCAs) {

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"banyan/aside"
+	"banyan/internal/sys/affinity"
 )
 
 const (
@@ -22,7 +22,7 @@ func receiveDatagrams(ctx context.Context, conn *net.UDPConn, to *backlog) error
 	if err != nil {
 		return err
 	}
-	var worker aside.Worker
+	var worker affinity.Worker
 	defer worker.Done()
 	take := func(wait bool) (int, error) {
 		n, err := in.read(wait, to.put)

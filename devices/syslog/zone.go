@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/logging/dialect"
+	"banyan/internal/text/dialect"
 	"banyan/model"
 )
 

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/egress"
+	"banyan/internal/net/egress"
 	"banyan/model"
 )
 

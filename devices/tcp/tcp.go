@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // Kind is the driver's kind.

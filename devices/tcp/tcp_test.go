@@ -19,7 +19,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/devicetest"
 	"banyan/devices/tcp"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 )
 

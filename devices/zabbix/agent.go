@@ -15,7 +15,7 @@ import (
 	"syscall"
 
 	"banyan/devices"
-	"banyan/egress"
+	"banyan/internal/net/egress"
 	"banyan/model"
 )
 

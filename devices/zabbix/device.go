@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // device is one agent. Only polls use it, apart from profile.

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
 )
 
 // maxJSONValues limits the memory of a decoded reply, which is many times its size.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode"
 
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
 	"banyan/model"
 )
 

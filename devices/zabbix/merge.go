@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"banyan/internal/lazyregexp"
+	"banyan/devices/profiles"
+	"banyan/internal/text/lazyregexp"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // mergedProfile combines all profiles of a device.

@@ -8,8 +8,8 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // application is a profile with the names that all such profiles have, on keys of its own.

@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"slices"
 
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // Keys that this driver adds to profiles.

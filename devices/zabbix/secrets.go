@@ -7,8 +7,8 @@ import (
 	"unicode"
 
 	"banyan/devices"
-	"banyan/internal/lazyregexp"
-	"banyan/profiles"
+	"banyan/devices/profiles"
+	"banyan/internal/text/lazyregexp"
 )
 
 const settingSecrets = "secret_macros"

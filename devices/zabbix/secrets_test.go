@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 const declaration = "options: {secret_macros: ['{$PW}']}\n"

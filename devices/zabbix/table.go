@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // maxRowName limits the values of a row's index macros, which are stored as its label.

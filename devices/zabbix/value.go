@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // maxText limits a string value.

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
 )
 
 // element is an element of an XML document, or the document itself.

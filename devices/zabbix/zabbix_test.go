@@ -17,9 +17,9 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
-	"banyan/internal/needs"
+	"banyan/devices/profiles"
+	"banyan/internal/testing/needs"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // fake is an agent that answers from a table. A reply that begins with "raw:" is sent without a

@@ -14,7 +14,7 @@ import (
 
 	_ "banyan"
 	"banyan/internal/help"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // site is the real manual, beside a console that answers with an empty page.

@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"sync"
 
-	"banyan/internal/precompressed"
+	"banyan/internal/net/precompressed"
 )
 
 const typeHTML = "text/html; charset=utf-8"

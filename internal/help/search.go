@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"banyan/yamlfile"
+	"banyan/internal/text/yamlfile"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // found returns the URLs that the console's palette would offer for a query.

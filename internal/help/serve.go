@@ -7,7 +7,7 @@ import (
 	"net/url"
 	"strings"
 
-	"banyan/internal/clip"
+	"banyan/internal/text/clip"
 )
 
 // policy allows a page its own files and its search form, and nothing else.

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"banyan/internal/help"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // That every kind and built-in alert has a topic is tested in package server, which knows them.

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"testing"
 
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 )
 

@@ -5,7 +5,7 @@ import (
 	"io"
 	"os"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 )
 
@@ -25,7 +25,7 @@ func (f Folder) Unpack(s Signed, keys, compressed string) error {
 		return err
 	}
 
-	if err := durable.MakeDirs(f.Path(programsFolder, version), 0o700); err != nil {
+	if err := atomicfile.MakeDirs(f.Path(programsFolder, version), 0o700); err != nil {
 		return err
 	}
 	f.SetRuns(version, 0)
@@ -33,7 +33,7 @@ func (f Folder) Unpack(s Signed, keys, compressed string) error {
 		return err
 	}
 	for name, text := range map[string]string{ManifestFile: s.Manifest, SignatureFile: s.Signature} {
-		if err := durable.Replace(f.Path(programsFolder, version, name), []byte(text), 0o600); err != nil {
+		if err := atomicfile.Replace(f.Path(programsFolder, version, name), []byte(text), 0o600); err != nil {
 			return err
 		}
 	}
@@ -61,7 +61,7 @@ func gunzip(to, from string, size int64) error {
 	if _, err := io.CopyN(out, content, size); err != nil {
 		return err
 	}
-	return durable.Sync(out)
+	return atomicfile.Sync(out)
 }
 
 // Verified returns the path of a stored program, after checking its signature and every byte of it.

@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"banyan/durable"
-	"banyan/internal/formats"
+	"banyan/internal/release/formats"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 )
 
@@ -70,7 +70,7 @@ func (f Folder) Save(s State) error {
 	if err != nil {
 		return err
 	}
-	if err := durable.Replace(f.Path(stateFile), raw, 0o600); err != nil {
+	if err := atomicfile.Replace(f.Path(stateFile), raw, 0o600); err != nil {
 		return err
 	}
 	f.Prune(s)

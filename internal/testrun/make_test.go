@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 func TestOnlyFullOneInstalls(t *testing.T) {

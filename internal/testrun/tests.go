@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/internal/testplan"
 )
 

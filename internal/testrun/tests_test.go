@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/internal/testplan"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // go test -run TestGraphs -graph.seed N -graph.walks 1 -v repeats one walk.

@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"time"
 
-	"banyan/follow"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/proto"
 	"banyan/proto/delta"
 	"banyan/proto/linkv1"
 	"banyan/tree"
+	"banyan/tree/subscription"
 
 	pb "google.golang.org/protobuf/proto"
 )
@@ -30,7 +30,7 @@ type link struct {
 	down               bool   // no session can begin
 	withdrawn          *grant // a withdrawn grant, which the consumer learns of when it connects
 
-	wants []follow.InterestRule // update rates that the consumer requests; without any, everything is live
+	wants []subscription.InterestRule // update rates that the consumer requests; without any, everything is live
 
 	p            *peering.Provider
 	c            *peering.Consumer
@@ -103,7 +103,7 @@ func (l *link) join() {
 }
 
 // want has the consumer request different update rates.
-func (l *link) want(rules []follow.InterestRule) {
+func (l *link) want(rules []subscription.InterestRule) {
 	l.wants = rules
 	l.mirror.Want(rules)
 }

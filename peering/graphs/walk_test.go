@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"banyan/follow"
 	"banyan/model"
+	"banyan/tree/subscription"
 )
 
 // firstNumber is the least value of a variable that is a number: smaller ones are other things.
@@ -250,11 +250,11 @@ func (w *world) heal() {
 }
 
 // paces returns update rates that a consumer may request.
-func (w *world) paces() (rules []follow.InterestRule) {
-	paces := []follow.Pace{{}, follow.Never, {Interval: time.Second}, {Interval: 20 * time.Second, Deadband: 50}}
+func (w *world) paces() (rules []subscription.InterestRule) {
+	paces := []subscription.Pace{{}, subscription.Never, {Interval: time.Second}, {Interval: 20 * time.Second, Deadband: 50}}
 	patterns := []string{"/**", "/own/**", "/m/**", "/*/*", "/**/a/**"}
 	for range w.rand.IntN(3) {
-		rules = append(rules, follow.InterestRule{
+		rules = append(rules, subscription.InterestRule{
 			Pattern: model.MustPattern(patterns[w.rand.IntN(len(patterns))]), Pace: paces[w.rand.IntN(len(paces))],
 		})
 	}

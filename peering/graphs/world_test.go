@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/follow"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/tree"
+	"banyan/tree/subscription"
 )
 
 // world is a graph of nodes with their links in one goroutine, and the model of it.
@@ -40,7 +40,7 @@ type node struct {
 	epoch model.Epoch
 	chain model.Chain
 	tree  *tree.Tree
-	views map[uint64]*follow.View
+	views map[uint64]*subscription.View
 	own   map[string]*thing // by path
 
 	forgotten uint64 // change number up to which removals are not remembered over a restart
@@ -105,7 +105,7 @@ func (n *node) begin(first uint64) {
 	n.tree = tree.New(tree.Config{
 		FirstChange: first, RingFor: 1, Tombstones: n.world.few(), Now: func() time.Time { return time.Unix(0, int64(n.world.now)) },
 	})
-	n.views = make(map[uint64]*follow.View)
+	n.views = make(map[uint64]*subscription.View)
 }
 
 // few returns how many removals a node remembers. A small number forces a returning consumer to
@@ -113,7 +113,7 @@ func (n *node) begin(first uint64) {
 func (w *world) few() int { return 2 + w.rand.IntN(2)*40 }
 
 // viewOf returns the node's single view for an export's content, cached until it restarts.
-func (n *node) viewOf(g *grant) *follow.View {
+func (n *node) viewOf(g *grant) *subscription.View {
 	e := access.Export{Name: "export", Kinds: g.kinds, ExceptKinds: g.exceptKinds, Secrets: g.secrets, People: g.people, Right: model.RightView}
 	for _, p := range g.patterns {
 		e.Paths = append(e.Paths, model.MustPattern(p))
@@ -125,7 +125,7 @@ func (n *node) viewOf(g *grant) *follow.View {
 	if err != nil {
 		n.world.fail("%v", err)
 	}
-	made := follow.NewView(n.tree, model.MustPath(g.root), follow.Export(selected))
+	made := subscription.NewView(n.tree, model.MustPath(g.root), subscription.Export(selected))
 	if known := n.views[made.ID]; known != nil {
 		return known
 	}

@@ -14,7 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 )
 

@@ -19,7 +19,7 @@ import (
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/runas"
 	"banyan/server/internal/core/subjects"
-	"banyan/server/internal/events/eventlog"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/store"
 	"banyan/tree"
 
@@ -37,7 +37,7 @@ type Node struct {
 	Router *router.Router
 	Auth   *auth.Auth
 	Audit  *audit.Log
-	Logs   *eventlog.Logs
+	Logs   *eventrecorder.Logs
 	Sealer *pki.Sealer
 
 	t     testing.TB
@@ -128,7 +128,7 @@ func (n *Node) open(ctx context.Context) (committer *failover.Solo, newRun []sto
 
 	n.Tree = tree.New(tree.Config{Observer: n.Subjects, FirstChange: n.Store.FirstChange()})
 	n.Subjects.Attach(n.Tree)
-	n.Logs, err = eventlog.Open(ctx, n.Env)
+	n.Logs, err = eventrecorder.Open(ctx, n.Env)
 	n.check(err)
 	n.atStop(n.Logs.Close)
 

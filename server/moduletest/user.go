@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"banyan/access"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"

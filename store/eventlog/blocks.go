@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"os"
 
-	"banyan/columnar"
 	"banyan/model"
+	"banyan/store/eventlog/columnar"
 	"banyan/store/internal/extent"
 	"banyan/store/internal/sqlite"
 )

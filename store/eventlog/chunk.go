@@ -6,8 +6,8 @@ import (
 	"runtime"
 	"slices"
 
-	"banyan/columnar"
 	"banyan/model"
+	"banyan/store/eventlog/columnar"
 )
 
 // chunk reads the next rows into a page, applies the query's Where to them, and advances the query

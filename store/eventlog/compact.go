@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"banyan/columnar"
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/store"
+	"banyan/store/eventlog/columnar"
 	"banyan/store/internal/sqlite"
 )
 
@@ -157,7 +157,7 @@ func (l *Log) compact(ctx context.Context, s *segment) (err error) {
 func (l *Log) replace(s *segment, file string, blocks *columnar.File) error {
 	// A program that reads the segment may have left a write-ahead log. All of it is in the file, and
 	// SQLite would apply it to the new one.
-	err := errors.Join(removeIfThere(s.file+"-wal"), removeIfThere(s.file+"-shm"), durable.SyncDir(l.dir), l.cfg.Fault("events compact replace"))
+	err := errors.Join(removeIfThere(s.file+"-wal"), removeIfThere(s.file+"-shm"), atomicfile.SyncDir(l.dir), l.cfg.Fault("events compact replace"))
 	if err != nil {
 		return err
 	}
@@ -170,7 +170,7 @@ func (l *Log) replace(s *segment, file string, blocks *columnar.File) error {
 	if err := l.cfg.Fault("events compact finish"); err != nil {
 		return err
 	}
-	return durable.SyncDir(l.dir)
+	return atomicfile.SyncDir(l.dir)
 }
 
 // rename moves the compacted file over the segment's, and returns the old file, still open.

@@ -8,9 +8,9 @@ import (
 	"math"
 	"sync/atomic"
 
-	"banyan/aside"
-	"banyan/columnar"
+	"banyan/internal/sys/affinity"
 	"banyan/model"
+	"banyan/store/eventlog/columnar"
 	"banyan/store/internal/sqlite"
 
 	"golang.org/x/sync/errgroup"
@@ -26,7 +26,7 @@ const (
 // with the goroutine that writes the log.
 const maxCompactors = 4
 
-var compactors = min(max(aside.CPUs()-1, 1), maxCompactors)
+var compactors = min(max(affinity.CPUs()-1, 1), maxCompactors)
 
 // onSpareCPUs runs a function on as many goroutines as there are CPUs for bulk work. Its context
 // ends when one of them fails.
@@ -34,7 +34,7 @@ func onSpareCPUs(ctx context.Context, work func(context.Context) error) error {
 	group, ctx := errgroup.WithContext(ctx)
 	for range compactors {
 		group.Go(func() error {
-			var worker aside.Worker
+			var worker affinity.Worker
 			defer worker.Done()
 			worker.Busy(true)
 			return work(ctx)

@@ -12,9 +12,9 @@ import (
 	"syscall"
 	"testing"
 
-	"banyan/fault/disk"
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/fault/disk"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 	"banyan/store"
 	"banyan/store/internal/sqlite"

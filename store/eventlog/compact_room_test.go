@@ -7,8 +7,8 @@ import (
 	"syscall"
 	"testing"
 
-	"banyan/internal/diskspace"
-	"banyan/internal/needs"
+	"banyan/internal/sys/diskspace"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/store"
 )

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"sync"
 
-	"banyan/columnar"
-	"banyan/durable"
-	"banyan/internal/diskspace"
+	"banyan/internal/sys/atomicfile"
+	"banyan/internal/sys/diskspace"
 	"banyan/model"
+	"banyan/store/eventlog/columnar"
 	"banyan/store/internal/sqlite"
 )
 
@@ -77,7 +77,7 @@ func (l *Log) writeAndVerify(ctx context.Context, from compactable, file string)
 	if err := l.cfg.Fault("events compact sync"); err != nil {
 		return nil, err
 	}
-	if err := durable.Sync(made); err != nil {
+	if err := atomicfile.Sync(made); err != nil {
 		return nil, err
 	}
 	blocks, err := c.verify(ctx, file)

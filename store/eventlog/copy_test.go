@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 	"banyan/store"
 )

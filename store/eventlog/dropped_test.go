@@ -3,8 +3,8 @@ package eventlog
 import (
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 )
 

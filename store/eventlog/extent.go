@@ -5,7 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/store/internal/extent"
 )
 
@@ -64,7 +64,7 @@ func (l *Log) removeExtent() error {
 	if err := os.Remove(l.extentName()); err != nil {
 		return err
 	}
-	return durable.SyncDir(filepath.Dir(l.dir))
+	return atomicfile.SyncDir(filepath.Dir(l.dir))
 }
 
 func (l *Log) closeExtent() {

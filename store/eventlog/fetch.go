@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"strings"
 
-	"banyan/columnar"
 	"banyan/model"
+	"banyan/store/eventlog/columnar"
 	"banyan/store/internal/sqlbatch"
 )
 

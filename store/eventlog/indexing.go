@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"banyan/aside"
+	"banyan/internal/sys/affinity"
 	"banyan/model"
 	"banyan/store/internal/sqlbatch"
 )
@@ -37,7 +37,7 @@ func (l *Log) IndexText(ctx context.Context) error {
 
 // indexText does the work of IndexText, until yield reports that other work is waiting.
 func (l *Log) indexText(ctx context.Context, yield func() bool) error {
-	var worker aside.Worker
+	var worker affinity.Worker
 	defer worker.Done()
 
 	for _, s := range slices.Backward(l.segmentList()) {

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 )
 
@@ -48,7 +48,7 @@ func (l *Log) linkTo(ctx context.Context, dir string) error {
 	if err := l.sealActive(ctx); err != nil {
 		return err
 	}
-	if err := durable.MakeDirs(dir, 0o700); err != nil {
+	if err := atomicfile.MakeDirs(dir, 0o700); err != nil {
 		return err
 	}
 	for _, s := range l.segments[:len(l.segments)-1] {

@@ -12,10 +12,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/columnar"
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/store"
+	"banyan/store/eventlog/columnar"
 	"banyan/store/internal/extent"
 	"banyan/store/internal/sqlite"
 
@@ -116,7 +116,7 @@ func Open(ctx context.Context, s *store.Store, cfg Config) (*Log, error) {
 
 // open opens the segments. x is the stored extent, or nil.
 func (l *Log) open(ctx context.Context, x *extent.Extent) error {
-	if err := durable.MakeDirs(l.dir, 0o700); err != nil {
+	if err := atomicfile.MakeDirs(l.dir, 0o700); err != nil {
 		return err
 	}
 	ordinals, err := l.files()
@@ -240,7 +240,7 @@ func (l *Log) removeFile(ordinal uint64) error {
 			return err
 		}
 	}
-	return durable.SyncDir(l.dir)
+	return atomicfile.SyncDir(l.dir)
 }
 
 // segmentList returns a copy of the list of segments.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/store/internal/extent"
 )
@@ -163,7 +163,7 @@ func (l *Log) checkFiles(ctx context.Context) error {
 	}
 	l.filesChecked = time.Now()
 	if active {
-		if err := durable.MakeDirs(l.dir, 0o700); err != nil {
+		if err := atomicfile.MakeDirs(l.dir, 0o700); err != nil {
 			return eventFailure("starting a segment", err)
 		}
 		if err := l.startSegment(ctx); err != nil {

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"banyan/durable"
 	"banyan/internal/backoff"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/store/internal/sqlite"
 )
@@ -194,7 +194,7 @@ func (l *Log) removeMerged(old []*segment) error {
 	if err := l.cfg.Fault("events merge finish"); err != nil {
 		return err
 	}
-	if err := durable.SyncDir(l.dir); err != nil {
+	if err := atomicfile.SyncDir(l.dir); err != nil {
 		return err
 	}
 	for _, s := range old {

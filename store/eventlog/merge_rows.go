@@ -9,8 +9,8 @@ import (
 	"slices"
 	"sort"
 
-	"banyan/columnar"
 	"banyan/model"
+	"banyan/store/eventlog/columnar"
 	"banyan/store/internal/extent"
 	"banyan/store/internal/sqlite"
 )

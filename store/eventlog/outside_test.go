@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // outsider opens a read transaction on the newest segment, as an unrelated program would, and holds

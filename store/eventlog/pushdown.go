@@ -5,8 +5,8 @@ import (
 	"strings"
 	"unicode"
 
-	"banyan/columnar"
 	"banyan/model"
+	"banyan/store/eventlog/columnar"
 )
 
 // Pushdown restates parts of a query's Wanted and Where in a form that is checked before an

@@ -3,8 +3,8 @@ package eventlog
 import (
 	"context"
 
-	"banyan/columnar"
 	"banyan/model"
+	"banyan/store/eventlog/columnar"
 )
 
 // eventReader filters a segment's rows and builds events from them, whether or not it is compacted.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"unsafe"
 
-	"banyan/columnar"
 	"banyan/model"
+	"banyan/store/eventlog/columnar"
 	"banyan/store/internal/sqlbatch"
 	"banyan/store/internal/sqlite"
 )

@@ -4,7 +4,7 @@ import (
 	"runtime"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 )
 

@@ -6,8 +6,8 @@ import (
 	"math"
 	"sync"
 
-	"banyan/columnar"
 	"banyan/model"
+	"banyan/store/eventlog/columnar"
 )
 
 // A worker passes on what it has collected when it reaches either limit.

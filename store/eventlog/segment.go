@@ -8,9 +8,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"banyan/columnar"
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
+	"banyan/store/eventlog/columnar"
 	"banyan/store/internal/extent"
 	"banyan/store/internal/sqlite"
 )
@@ -167,7 +167,7 @@ func (l *Log) begin(ctx context.Context, ordinal uint64, before *segmentWriter) 
 		w.keptAfter = before.keptAfter
 	}
 
-	err = durable.SyncDir(l.dir)
+	err = atomicfile.SyncDir(l.dir)
 	if err == nil {
 		err = l.cfg.Fault("events begin")
 	}

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"banyan/columnar"
 	"banyan/model"
+	"banyan/store/eventlog/columnar"
 	"banyan/store/internal/sqlite"
 )
 

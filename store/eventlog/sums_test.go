@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"banyan/columnar"
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
+	"banyan/store/eventlog/columnar"
 )
 
 // TestSumsAreAsCounted checks that a segment's summaries give the same count as its events for every

@@ -6,7 +6,7 @@ import (
 	"os"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/store"
 	"banyan/store/internal/sqlite"

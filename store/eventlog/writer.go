@@ -7,9 +7,9 @@ import (
 	"errors"
 	"strings"
 
-	"banyan/columnar"
 	"banyan/model"
 	"banyan/store"
+	"banyan/store/eventlog/columnar"
 	"banyan/store/internal/extent"
 	"banyan/store/internal/sqlite"
 )

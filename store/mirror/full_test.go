@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/store"
 	"banyan/store/internal/disktest"

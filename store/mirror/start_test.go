@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/store"
 )

@@ -14,13 +14,13 @@ import (
 	"runtime/pprof"
 	"time"
 
-	"banyan/follow"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/pki"
 	"banyan/proto"
 	"banyan/topologies"
 	"banyan/tree"
+	"banyan/tree/subscription"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -69,7 +69,7 @@ func runProvider(dir string, consumers int, duration time.Duration, profile stri
 		return err
 	}
 	known := topologies.Known{}
-	view := follow.NewView(t, model.Root, topologies.Everything{})
+	view := subscription.NewView(t, model.Root, topologies.Everything{})
 	var links []peering.LinkConfig
 	for i := range consumers {
 		root, err := pki.Look(consumerDir(dir, i))

@@ -19,7 +19,7 @@ type rulesResult struct{ indexed, unindexed float64 } // events a second
 var ruleRateLine = regexp.MustCompile(`index=(true|false)\S*\s.*?([0-9.]+) events/s`)
 
 func measureRules(ctx context.Context) (r *rulesResult, err error) {
-	run := exec.CommandContext(ctx, "go", "test", "-run", "^$", "-bench", "Observe", "-benchtime", "3s", "-cpu", "1", "banyan/events/rules")
+	run := exec.CommandContext(ctx, "go", "test", "-run", "^$", "-bench", "Observe", "-benchtime", "3s", "-cpu", "1", "banyan/server/internal/events/rules")
 	run.Stderr = os.Stderr
 	out, err := run.Output()
 	if err != nil {

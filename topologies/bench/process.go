@@ -166,7 +166,7 @@ func cpuOf(pids ...int) (time.Duration, error) {
 
 func (p *process) pid() int { return p.cmd.Process.Pid }
 
-// freeAddress reserves a loopback port until this program ends, as internal/porttest does for a test.
+// freeAddress reserves a loopback port until this program ends, as internal/testing/porttest does for a test.
 // Otherwise a connection could take the port of a node that is restarting.
 func freeAddress() (string, error) {
 	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)

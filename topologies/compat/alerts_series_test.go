@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 )
 
 // TestAlertsSeriesHasWhatTheReleaseLogged: an alert that ended before the upgrade is in the past of ALERTS.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 )
 
 // TestReleasedSiteAndAnAnnouncedAddress moves a current hq. A site of the previous release follows it.

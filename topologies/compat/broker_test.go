@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 )
 
 // TestBrokerDuringAnUpgrade moves the leadership between versions. Sessions survive that.

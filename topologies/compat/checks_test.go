@@ -3,7 +3,7 @@ package compat
 import (
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // TestChecksOfAnUpgradedNodeNotify: they do, unless a person has silenced them.

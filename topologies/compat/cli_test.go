@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // flagLine matches a flag in --help: its shorthand, its name, and the placeholder of its value.

@@ -19,8 +19,8 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 )
 
 // TestRollingUpgrade upgrades a cluster of the release one member at a time, while clients create

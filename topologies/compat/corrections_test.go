@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // revisesHistory is false for the releases that know neither late readings nor deletions.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // storedViews are commands that print what a node has stored, as one JSON object a line.

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 )
 
 // steppingDown is well beyond the 15 s after which a leader would step down. Only waiting can show that

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // hasSegmentedHistory looks for a table of that format in a data directory, whose node may be running.

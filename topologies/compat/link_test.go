@@ -3,7 +3,7 @@ package compat
 import (
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // TestMixedLinks links a released node with a current one, in both roles. The provider dials, so

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // TestSchedulesAndAccessStayAsTheyWere upgrades a node in Tokyo, restores its backup, and applies its old

@@ -3,7 +3,7 @@ package compat
 import (
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // TestMovesAndPositions puts a released node between two current ones.

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 )
 
 // cleanUps is long enough for three rounds of withdrawal, which run every 10 s. Only waiting can show

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // openAPI is an OpenAPI document flattened into facts. References are followed, so the facts say

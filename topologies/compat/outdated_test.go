@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // isPrevious reports whether a release is the one before this checkout, with which everything must work.

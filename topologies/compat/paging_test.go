@@ -10,7 +10,7 @@ import (
 	"sync"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // pager is a webhook that counts what it is sent, as "EVENT MESSAGE".

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 )
 
 // troubledWeek returns CSV files of readings with outages and bad quality, and of corrections to them.

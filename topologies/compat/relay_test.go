@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
+	"banyan/internal/testing/seedtest"
 )
 
 // samples lists variables of a simulator with their values, qualities and times.

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/waittest"
+	"banyan/internal/testing/waittest"
 )
 
 // timeout bounds each command and request. It is generous because only a failure reaches it.

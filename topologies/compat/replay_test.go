@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // TestReplayWithARelease has a released node as the relay, and as the site.

@@ -3,7 +3,7 @@ package compat
 import (
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // TestLostPasswordOfARelease resets the password in a directory that only the release has written.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // TestConfinedUsersGainNothingFromARelease has a released node as the owner, and as the relay.

@@ -5,8 +5,8 @@ import (
 	"net"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 )
 
 // TestUpgradeKeepsTheReadingOfLogs: what a release has created reads logs as before, until a user says otherwise.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // TestSupportThroughAReleasedRelay grants support, channels and tunnels at the site and at the top. They

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 )
 
 // TestThreeTiersUpgradeInEitherOrder upgrades one node at a time. After each, a confined user at the top

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 )
 
 // TestChangesAcrossAnUpgrade upgrades a site, and then a cluster member by member.

@@ -11,12 +11,12 @@ import (
 	"testing"
 	"time"
 
-	"banyan/backup"
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 	"banyan/pki"
 	"banyan/proto/apiv1"
 	"banyan/server"
+	"banyan/store/backup"
 )
 
 const (

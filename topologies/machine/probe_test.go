@@ -11,9 +11,9 @@ import (
 	"syscall"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
+	"banyan/internal/testing/waittest"
 )
 
 // The two versions of this checkout. The second is made by replacing the first in the program, so

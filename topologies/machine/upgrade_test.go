@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // neverFits is a version that is killed for lack of memory before it can do anything.

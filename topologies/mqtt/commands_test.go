@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 
 	"github.com/eclipse/paho.golang/paho"
 )

@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/proto/apiv1"
 
 	"github.com/coder/websocket"

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // TestMain runs a node where the test's program was started as one.

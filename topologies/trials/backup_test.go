@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"banyan/backup"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/store/backup"
 
 	"connectrpc.com/connect"
 )

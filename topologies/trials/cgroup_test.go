@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/waittest"
+	"banyan/internal/testing/waittest"
 )
 
 // cgroup is the directory of a control group with a memory limit, below that of the test.

@@ -18,12 +18,12 @@ import (
 	"testing"
 	"time"
 
-	"banyan/columnar"
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server"
+	"banyan/store/eventlog/columnar"
 )
 
 const eventTiers = `network: events

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // region is a heap object, a stack frame or a segment of globals in a heap dump.

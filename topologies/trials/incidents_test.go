@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 	"banyan/proto/apiv1"
 )
 

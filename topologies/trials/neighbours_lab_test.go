@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 )
 
 // switches are Linux bridges with spanning tree, each in a namespace with its own lldpd and snmpd.

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/waittest"
+	"banyan/internal/testing/waittest"
 	"banyan/proto/apiv1"
 	"banyan/server"
 	"banyan/topologies"

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
 )

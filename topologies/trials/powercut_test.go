@@ -1,11 +1,11 @@
 package trials
 
 import (
-	"banyan/backup"
-	"banyan/fault/disk"
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/fault/disk"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 	"banyan/proto/apiv1"
+	"banyan/store/backup"
 	"context"
 	"maps"
 	"math"

@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"banyan/backup"
-	"banyan/fault/disk"
+	"banyan/internal/fault/disk"
 	"banyan/proto/apiv1"
 	"banyan/server"
+	"banyan/store/backup"
 )
 
 // rack is two nodes that share a disk and a power supply, with a record of what they have confirmed.

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
-	"banyan/profiles"
+	"banyan/devices/profiles"
+	"banyan/internal/testing/needs"
 	"banyan/proto/apiv1"
 	"banyan/topologies/internal/refsite"
 )

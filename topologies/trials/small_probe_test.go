@@ -16,11 +16,11 @@ import (
 	"testing"
 	"time"
 
-	"banyan/backup"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server"
+	"banyan/store/backup"
 	"banyan/topologies"
 	"banyan/topologies/internal/refsite"
 

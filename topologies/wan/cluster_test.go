@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 )
 
 // The site reaches the cluster only through HAProxy. Its probe and a user there both go on writing while

@@ -16,7 +16,7 @@ import (
 	"sync"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 const (

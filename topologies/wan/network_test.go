@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/waittest"
+	"banyan/internal/testing/waittest"
 )
 
 // The names and addresses of the manual's recipes.

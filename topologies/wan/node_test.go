@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"strings"
 
-	"banyan/internal/waittest"
+	"banyan/internal/testing/waittest"
 )
 
 const mount = "/sites/berlin"

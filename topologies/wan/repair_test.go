@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // TestSiteIsRepairedFromHQ does everything from two tiers above a site at which nobody ever logs in.

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"banyan/internal/waittest"
+	"banyan/internal/testing/waittest"
 )
 
 const (

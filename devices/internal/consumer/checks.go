@@ -1,6 +1,6 @@
 package consumer
 
-import "banyan/profiles"
+import "banyan/devices/profiles"
 
 // checks test totals instead of changes, since the first value of a run may already be above 0.
 var checks = []profiles.DeviceCheck{{

@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 	"unsafe"
 
-	"banyan/logging/dialect"
+	"banyan/internal/text/dialect"
 	"banyan/model"
 )
 

@@ -10,7 +10,7 @@ import (
 	"banyan/devices"
 	"banyan/internal/invalid"
 	"banyan/internal/schedule"
-	"banyan/internal/shipper"
+	"banyan/internal/text/shipper"
 	"banyan/model"
 )
 

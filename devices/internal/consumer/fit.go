@@ -8,8 +8,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"banyan/internal/clip"
-	"banyan/logging/dialect"
+	"banyan/internal/text/clip"
+	"banyan/internal/text/dialect"
 	"banyan/model"
 )
 

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"banyan/devices"
-	"banyan/internal/connection"
+	"banyan/internal/net/connection"
 	"banyan/internal/quarantine"
-	"banyan/internal/shipper"
+	"banyan/internal/text/shipper"
 	"banyan/model"
 )
 

@@ -16,7 +16,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/internal/consumer"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 )
 

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"banyan/devices/internal/consumer"
-	"banyan/egress"
-	"banyan/internal/waittest"
+	"banyan/internal/net/egress"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"sync"
 
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // Completeness says what a device always sends in full. A value that is missing from that is withdrawn,

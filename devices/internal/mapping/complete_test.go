@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"banyan/devices/devicetest"
-	"banyan/profiles"
+	"banyan/devices/profiles"
 )
 
 func TestCompleteMessages(t *testing.T) {

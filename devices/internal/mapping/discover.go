@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/clip"
+	"banyan/devices/profiles"
+	"banyan/internal/text/clip"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // Limits of discovery. They keep a schema below model.MaxSchemaBytes.

@@ -3,9 +3,9 @@ package mapping
 import (
 	"context"
 
+	"banyan/devices/profiles"
 	"banyan/internal/command"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // Expect is command.Expect for a value that was written to a profile's point, which may be slow or

@@ -10,9 +10,9 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
-	"banyan/internal/lineprotocol"
+	"banyan/devices/profiles"
+	"banyan/internal/text/lineprotocol"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // withView runs a test in virtual time, on a view with a format or else a profile.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"banyan/internal/lineprotocol"
+	"banyan/internal/text/lineprotocol"
 	"banyan/model"
 )
 

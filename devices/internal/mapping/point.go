@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 
 	"github.com/theory/jsonpath"
 )

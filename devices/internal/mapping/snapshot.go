@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/lazyregexp"
+	"banyan/devices/profiles"
+	"banyan/internal/text/lazyregexp"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // maxText is the size of the longest text that a Snapshot publishes, in bytes.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
 	"banyan/model"
 
 	"golang.org/x/text/encoding/unicode"

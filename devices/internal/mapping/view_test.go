@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 var base = &model.Schema{Kind: "test"}

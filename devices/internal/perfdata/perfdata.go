@@ -13,7 +13,7 @@ import (
 	"strings"
 	"unicode"
 
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
 )
 
 // Limits of one output.

@@ -6,8 +6,8 @@
 //     history/archive reads the ring buffer into history.db, and history/replica copies that
 //     between the members of a cluster. history/recent keeps a thinned copy of mounted live values
 //     in memory, and saves it for a restart. A read also joins the series that earlier owners had.
-//   - leftout: Stores when a scrape target or a receiver has left series out, for the warnings of
-//     queries.
+//   - droppedseries: Stores when a scrape target or a receiver has left series out, for the
+//     warnings of queries.
 //   - query: PromQL over history, and the Prometheus HTTP API. It indexes the tree by names of
 //     variables, has owners aggregate, and names what a result lacks. query/lineage works out which
 //     series of a result a missing input affects.

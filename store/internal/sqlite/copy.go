@@ -5,7 +5,7 @@ import (
 	"errors"
 	"path/filepath"
 
-	"banyan/internal/diskspace"
+	"banyan/internal/sys/diskspace"
 	"banyan/model"
 
 	"github.com/mattn/go-sqlite3"

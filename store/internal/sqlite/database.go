@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
-	"banyan/fault"
-	"banyan/internal/formats"
+	"banyan/internal/fault"
+	"banyan/internal/release/formats"
 	"banyan/model"
 
 	"github.com/mattn/go-sqlite3"

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"banyan/internal/formats"
+	"banyan/internal/release/formats"
 )
 
 // It is not parallel, because a trial applies to the whole process.

@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"os"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 )
 
 // RewriteLog rewrites a previous process's WAL in place before it is trusted. If that process died
@@ -29,7 +29,7 @@ func RewriteLog(name string) error {
 		}
 		at += int64(n)
 		if errors.Is(err, io.EOF) {
-			return durable.Sync(file)
+			return atomicfile.Sync(file)
 		}
 		if err != nil {
 			return err

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"banyan/cmd/banyan/internal/cli"
+	"banyan/internal/text/yamlfile"
 	"banyan/proto/apiv1"
-	"banyan/yamlfile"
 
 	"github.com/spf13/cobra"
 )

@@ -7,10 +7,10 @@ import (
 	"syscall"
 	"time"
 
-	"banyan/backup"
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/store/backup"
 
 	"github.com/spf13/cobra"
 )

@@ -6,11 +6,11 @@ import (
 	"path/filepath"
 	"strings"
 
-	"banyan/backup"
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/cmd/banyan/internal/setup"
 	"banyan/model"
 	"banyan/server"
+	"banyan/store/backup"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"

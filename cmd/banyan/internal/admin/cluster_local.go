@@ -11,7 +11,7 @@ import (
 
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/cmd/banyan/internal/setup"
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/server"
 
@@ -72,7 +72,7 @@ func joinCluster(ctx context.Context, c *cli.Invocation, j server.JoinConfig) er
 		return err
 	}
 	file := filepath.Join(j.Dir, configName)
-	if err := durable.Create(file, setup.NodeFile(node, j.Listeners.API, j.Listeners.Links), 0o600); err != nil && !errors.Is(err, fs.ErrExist) {
+	if err := atomicfile.Create(file, setup.NodeFile(node, j.Listeners.API, j.Listeners.Links), 0o600); err != nil && !errors.Is(err, fs.ErrExist) {
 		return model.Errorf(model.KindInternal, "the member has joined, but has no configuration file: %w", err)
 	}
 	if c.JSON {

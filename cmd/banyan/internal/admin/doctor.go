@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"banyan/cmd/banyan/internal/cli"
-	"banyan/doctor"
+	"banyan/internal/doctor"
 	"banyan/model"
 
 	"github.com/spf13/cobra"

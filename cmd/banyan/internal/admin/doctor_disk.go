@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"banyan/doctor"
+	"banyan/internal/doctor"
 	"banyan/server"
 )
 

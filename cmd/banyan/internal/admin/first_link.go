@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"banyan/cmd/banyan/internal/cli"
-	"banyan/internal/tunnel"
+	"banyan/internal/net/tunnel"
 	"banyan/model"
 	"banyan/pki"
 

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"banyan/cmd/banyan/internal/cli"
+	"banyan/internal/rest"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/rest"
 
 	"github.com/spf13/cobra"
 )

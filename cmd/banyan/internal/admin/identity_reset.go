@@ -8,7 +8,7 @@ import (
 
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/cmd/banyan/internal/setup"
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/server"
@@ -70,10 +70,10 @@ func resetIdentity(c *cli.Invocation, cmd *cobra.Command, cfg server.InitConfig)
 		return err
 	}
 	c.Note("The keys and data of %s are now in %s. Delete it once you are sure that this was the copy.", cli.Clean(file.Name), cli.Clean(aside))
-	if err := durable.Replace(filepath.Join(aside, configName), []byte(file.Source), 0o600); err != nil {
+	if err := atomicfile.Replace(filepath.Join(aside, configName), []byte(file.Source), 0o600); err != nil {
 		return err
 	}
-	if err := durable.Replace(path, content, 0o600); err != nil {
+	if err := atomicfile.Replace(path, content, 0o600); err != nil {
 		return err
 	}
 	if err := setup.MarkReset(cfg.Dir); err != nil {

@@ -8,12 +8,12 @@ import (
 	"os"
 	"path/filepath"
 
-	"banyan/backup"
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/cmd/banyan/internal/setup"
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/server"
+	"banyan/store/backup"
 
 	"github.com/spf13/cobra"
 )
@@ -86,7 +86,7 @@ func initNode(c *cli.Invocation, cmd *cobra.Command, cfg server.InitConfig, keyF
 		return err
 	}
 	file := filepath.Join(cfg.Dir, configName)
-	if problem := durable.Create(file, content, 0o600); problem != nil && !errors.Is(problem, fs.ErrExist) { // an existing file is kept
+	if problem := atomicfile.Create(file, content, 0o600); problem != nil && !errors.Is(problem, fs.ErrExist) { // an existing file is kept
 		c.Note("%s could not be written. This belongs in it:\n%s", cli.Clean(file), content)
 		err = errors.Join(err, model.Errorf(model.KindInternal, "the node was created, but has no configuration file: %w", problem))
 	}

@@ -8,11 +8,11 @@ import (
 	"os"
 	"path/filepath"
 
-	"banyan/backup"
 	"banyan/cmd/banyan/internal/cli"
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/store/backup"
 
 	"github.com/spf13/cobra"
 )
@@ -118,8 +118,8 @@ func writeKeyFile(name string, key backup.Key) error {
 		return &model.Error{Kind: model.KindInvalid, Op: "keep the recovery key", Err: err, Remedy: "nothing was done; give a file that can be written"}
 	}
 	_, err = file.WriteString(key.Reveal() + "\n")
-	if err = errors.Join(err, durable.Sync(file), file.Close()); err == nil {
-		err = durable.SyncDir(filepath.Dir(name))
+	if err = errors.Join(err, atomicfile.Sync(file), file.Close()); err == nil {
+		err = atomicfile.SyncDir(filepath.Dir(name))
 	}
 	if err != nil {
 		_ = os.Remove(name)

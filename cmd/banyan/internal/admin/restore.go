@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"banyan/backup"
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/pki"
 	"banyan/server"
+	"banyan/store/backup"
 
 	"github.com/spf13/cobra"
 )

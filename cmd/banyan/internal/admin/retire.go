@@ -2,9 +2,9 @@ package admin
 
 import (
 	"banyan/cmd/banyan/internal/cli"
+	"banyan/internal/rest"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/rest"
 
 	"github.com/spf13/cobra"
 )

@@ -14,10 +14,10 @@ import (
 	"banyan/cmd/banyan/internal/sdnotify"
 	"banyan/cmd/banyan/internal/setup"
 	"banyan/console"
-	"banyan/internal/diskspace"
 	"banyan/internal/help"
-	"banyan/internal/keptlog"
-	"banyan/logging"
+	"banyan/internal/logging"
+	"banyan/internal/logging/keptlog"
+	"banyan/internal/sys/diskspace"
 	"banyan/server"
 
 	"github.com/spf13/cobra"

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/backup"
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/cmd/banyan/internal/setup"
 	"banyan/model"
@@ -18,6 +17,7 @@ import (
 	"banyan/pki"
 	"banyan/proto/apiv1"
 	"banyan/server"
+	"banyan/store/backup"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/types/known/structpb"

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"banyan/cmd/banyan/internal/cli"
+	"banyan/internal/rest"
 	"banyan/model"
-	"banyan/rest"
 
 	"github.com/spf13/cobra"
 )

@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"banyan/cmd/banyan/internal/cli"
+	"banyan/internal/rest"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/rest"
 
 	"github.com/spf13/cobra"
 )

@@ -3,7 +3,7 @@ package cli
 import (
 	"strings"
 
-	"banyan/internal/tunnel"
+	"banyan/internal/net/tunnel"
 	"banyan/model"
 
 	"github.com/spf13/cobra"

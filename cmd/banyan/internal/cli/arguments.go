@@ -11,9 +11,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"banyan/internal/validtext"
+	"banyan/internal/text/sheet"
+	"banyan/internal/text/validtext"
 	"banyan/model"
-	"banyan/yamlfile/sheet"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/types/known/structpb"

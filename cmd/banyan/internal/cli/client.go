@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"banyan/internal/batchid"
-	"banyan/internal/httpclient"
+	"banyan/internal/net/httpclient"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/apiv1"

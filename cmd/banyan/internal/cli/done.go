@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"banyan/internal/command"
-	"banyan/rest"
+	"banyan/internal/rest"
 )
 
 // PrintDone prints the outcome of a change, and the node that made it.

@@ -14,9 +14,9 @@ import (
 	"os"
 	"strings"
 
-	"banyan/backup"
+	"banyan/internal/rest"
 	"banyan/model"
-	"banyan/rest"
+	"banyan/store/backup"
 )
 
 // Download saves the response of a route in a file. The file gets its name only after its length and

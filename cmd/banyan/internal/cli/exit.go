@@ -6,8 +6,8 @@ import (
 	"io"
 	"strings"
 
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
-	"banyan/yamlfile"
 
 	"github.com/spf13/cobra"
 )

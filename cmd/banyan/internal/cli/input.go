@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"banyan/internal/settingsfile"
 	"banyan/model"
-	"banyan/settings"
 
 	"golang.org/x/term"
 )
@@ -106,11 +106,11 @@ func (c *Invocation) ReadFile(name string) ([]byte, error) {
 		defer func() { _ = file.Close() }()
 		from = file
 	}
-	return io.ReadAll(io.LimitReader(from, settings.MaxFileBytes+1))
+	return io.ReadAll(io.LimitReader(from, settingsfile.MaxFileBytes+1))
 }
 
 // Beside opens files whose names are relative to the folder of another file.
-func Beside(name string) settings.Open {
+func Beside(name string) settingsfile.Open {
 	return func(other string) ([]byte, error) {
 		if !filepath.IsAbs(other) {
 			other = filepath.Join(filepath.Dir(name), other)
@@ -120,6 +120,6 @@ func Beside(name string) settings.Open {
 			return nil, err
 		}
 		defer func() { _ = file.Close() }()
-		return io.ReadAll(io.LimitReader(file, settings.MaxFileBytes+1))
+		return io.ReadAll(io.LimitReader(file, settingsfile.MaxFileBytes+1))
 	}
 }

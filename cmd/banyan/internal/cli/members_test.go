@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"banyan/internal/porttest"
+	"banyan/internal/testing/porttest"
 )
 
 // fakeMember counts the requests that it gets.

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 )
 
@@ -120,7 +120,7 @@ func (l *NetworkLogins) Renew(ctx context.Context, client *Client) (string, erro
 	if err != nil {
 		return "", err
 	}
-	if err := durable.Replace(l.sessionFile(), []byte(session.GetToken()+"\n"), 0o600); err != nil {
+	if err := atomicfile.Replace(l.sessionFile(), []byte(session.GetToken()+"\n"), 0o600); err != nil {
 		return "", model.Errorf(model.KindInternal, "the session cannot be saved: %w", err)
 	}
 	return session.GetToken(), nil
@@ -140,7 +140,7 @@ func (l *NetworkLogins) Replace(user, password string) error {
 	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	return durable.Replace(file, []byte(password+"\n"), 0o600)
+	return atomicfile.Replace(file, []byte(password+"\n"), 0o600)
 }
 
 func (l *NetworkLogins) password() (string, error) {

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 )
 
@@ -184,5 +184,5 @@ func (p *Profile) Write(name string) error {
 	if err != nil {
 		return err
 	}
-	return durable.Replace(file, append(encoded, '\n'), 0o600)
+	return atomicfile.Replace(file, append(encoded, '\n'), 0o600)
 }

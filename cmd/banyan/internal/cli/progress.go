@@ -6,7 +6,7 @@ import (
 	"os"
 	"strings"
 
-	"banyan/backup"
+	"banyan/store/backup"
 
 	"golang.org/x/term"
 )

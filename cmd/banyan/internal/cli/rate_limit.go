@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"banyan/internal/backoff"
-	"banyan/internal/httpclient"
+	"banyan/internal/net/httpclient"
 
 	"connectrpc.com/connect"
 )

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"banyan/cmd/banyan/internal/cli"
-	"banyan/internal/promrules"
+	"banyan/internal/prometheus/promrules"
 	"banyan/model"
 
 	"github.com/spf13/cobra"

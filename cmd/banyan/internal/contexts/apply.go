@@ -8,10 +8,10 @@ import (
 
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/internal/batchid"
+	"banyan/internal/settingsfile"
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/settings"
-	"banyan/yamlfile"
 
 	"github.com/spf13/cobra"
 	protobuf "google.golang.org/protobuf/proto"
@@ -111,8 +111,8 @@ applied and the command reports the conflict.
 }
 
 // Plan reads a file and compares it with the node.
-func Plan(ctx context.Context, c *cli.Invocation, name string, f *ApplyFlags) (context.Context, *cli.Client, *settings.Plan, func(), error) {
-	refuse := func(err error) (context.Context, *cli.Client, *settings.Plan, func(), error) {
+func Plan(ctx context.Context, c *cli.Invocation, name string, f *ApplyFlags) (context.Context, *cli.Client, *settingsfile.Plan, func(), error) {
+	refuse := func(err error) (context.Context, *cli.Client, *settingsfile.Plan, func(), error) {
 		if problems, ok := errors.AsType[yamlfile.Problems](err); ok {
 			err = &model.Error{Kind: model.KindInvalid, Detail: "the settings file", Err: problems}
 		}
@@ -122,7 +122,7 @@ func Plan(ctx context.Context, c *cli.Invocation, name string, f *ApplyFlags) (c
 	if err != nil {
 		return refuse(err)
 	}
-	file, err := settings.Read(name, source, cli.Beside(name))
+	file, err := settingsfile.Read(name, source, cli.Beside(name))
 	if err != nil {
 		return refuse(err)
 	}
@@ -141,9 +141,9 @@ func Plan(ctx context.Context, c *cli.Invocation, name string, f *ApplyFlags) (c
 	if model.KindOf(err) == model.KindNotFound { // the path does not exist yet; its ancestors show who will own it
 		state, err = fetchState(ctx, client, model.Root)
 	}
-	var plan *settings.Plan
+	var plan *settingsfile.Plan
 	if err == nil {
-		plan, err = compareFile(ctx, c, client, file, state, settings.Options{Secret: secrets.lookup, RenewSecrets: f.renew, Prune: f.prune, AllowEmptyLists: !f.requireRows})
+		plan, err = compareFile(ctx, c, client, file, state, settingsfile.Options{Secret: secrets.lookup, RenewSecrets: f.renew, Prune: f.prune, AllowEmptyLists: !f.requireRows})
 	}
 	if err != nil {
 		stop()
@@ -156,7 +156,7 @@ func Plan(ctx context.Context, c *cli.Invocation, name string, f *ApplyFlags) (c
 
 // Apply sends a plan, one batch per owning node. Several batches are dry-run first, unless --until
 // queues them, since an owner may be offline. waitCtx has no deadline and is used for --wait.
-func Apply(waitCtx, ctx context.Context, c *cli.Invocation, client *cli.Client, plan *settings.Plan, f *ApplyFlags) error { //nolint:revive // one of them has no deadline
+func Apply(waitCtx, ctx context.Context, c *cli.Invocation, client *cli.Client, plan *settingsfile.Plan, f *ApplyFlags) error { //nolint:revive // one of them has no deadline
 	dryRun := f.dryRun
 	for i := range plan.Batches { // if one node would refuse, change none
 		if !dryRun && (len(plan.Batches) == 1 || f.queue.Until != "") {
@@ -233,7 +233,7 @@ func (s sendOptions) request() *apiv1.ApplyRequest {
 
 // applyWithRetry sends a batch. After a conflict it reads the current revisions and sends the batch
 // again, if the conflict arose only because drivers have changed them.
-func applyWithRetry(ctx context.Context, client *cli.Client, scope model.Path, b *settings.Batch, options sendOptions) (*apiv1.ApplyResponse, error) {
+func applyWithRetry(ctx context.Context, client *cli.Client, scope model.Path, b *settingsfile.Batch, options sendOptions) (*apiv1.ApplyResponse, error) {
 	for attempt := 1; ; attempt++ {
 		done, err := applyBatch(ctx, client, b, options)
 		if model.KindOf(err) != model.KindConflict || attempt == maxApplyAttempts {
@@ -257,7 +257,7 @@ func applyWithRetry(ctx context.Context, client *cli.Client, scope model.Path, b
 }
 
 // applyBatch sends the edits of one node. Errors name their positions in the file.
-func applyBatch(ctx context.Context, client *cli.Client, b *settings.Batch, options sendOptions) (*apiv1.ApplyResponse, error) {
+func applyBatch(ctx context.Context, client *cli.Client, b *settingsfile.Batch, options sendOptions) (*apiv1.ApplyResponse, error) {
 	request := options.request()
 	for _, e := range b.Edits {
 		wire, err := editOf(e)
@@ -280,7 +280,7 @@ func applyBatch(ctx context.Context, client *cli.Client, b *settings.Batch, opti
 	return done, err
 }
 
-func editOf(e *settings.Edit) (*apiv1.Edit, error) {
+func editOf(e *settingsfile.Edit) (*apiv1.Edit, error) {
 	wire := &apiv1.Edit{Path: e.Path.String()}
 	if !e.Expected.IsZero() {
 		wire.Expected = e.Expected.String()
@@ -297,22 +297,22 @@ func editOf(e *settings.Edit) (*apiv1.Edit, error) {
 		}
 	}
 	switch e.Op {
-	case settings.Create:
+	case settingsfile.Create:
 		create := &apiv1.CreateEdit{Kind: e.Kind, Settings: values, Tags: e.Tags}
 		if e.Label != nil {
 			create.Label = *e.Label
 		}
 		wire.Operation = &apiv1.Edit_Create{Create: create}
-	case settings.Change:
+	case settingsfile.Change:
 		wire.Operation = &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Settings: values, Label: e.Label, Tags: e.Tags}}
-	case settings.Remove:
+	case settingsfile.Remove:
 		wire.Operation = &apiv1.Edit_Remove{Remove: &apiv1.RemoveEdit{}}
 	}
 	return wire, nil
 }
 
 // refusedEdits turns a node's errors into one line each, with the position in the file.
-func refusedEdits(b *settings.Batch, refused *model.Error) error {
+func refusedEdits(b *settingsfile.Batch, refused *model.Error) error {
 	all := append([]*model.Error{refused}, refused.Also...)
 	refusals := cli.Refusals{Kind: refused.Kind}
 	for _, e := range all {
@@ -330,7 +330,7 @@ func refusedEdits(b *settings.Batch, refused *model.Error) error {
 }
 
 // warnOfPlan is WarnOfLosses for a settings file.
-func warnOfPlan(ctx context.Context, c *cli.Invocation, client *cli.Client, plan *settings.Plan) {
+func warnOfPlan(ctx context.Context, c *cli.Invocation, client *cli.Client, plan *settingsfile.Plan) {
 	var edits []*apiv1.Edit
 	for i := range plan.Batches {
 		for _, e := range plan.Batches[i].Edits {

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"banyan/cmd/banyan/internal/cli"
+	"banyan/internal/settingsfile"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/settings"
 )
 
 const (
@@ -26,7 +26,7 @@ const (
 
 // compareFile computes the plan for a file, and prints notes about what the plan could not find out
 // about mounted contexts.
-func compareFile(ctx context.Context, c *cli.Invocation, client *cli.Client, file *settings.File, state *settings.State, options settings.Options) (*settings.Plan, error) {
+func compareFile(ctx context.Context, c *cli.Invocation, client *cli.Client, file *settingsfile.File, state *settingsfile.State, options settingsfile.Options) (*settingsfile.Plan, error) {
 	reasons := askSecrets(ctx, client, state, file.MountedSecrets(state))
 	plan, err := file.Plan(state, options)
 	if err != nil {
@@ -57,7 +57,7 @@ func compareFile(ctx context.Context, c *cli.Invocation, client *cli.Client, fil
 
 // askSecrets asks the owners of mounted contexts which secrets are set, and adds the answers to the
 // state. It returns the errors by owner.
-func askSecrets(ctx context.Context, client *cli.Client, state *settings.State, paths []model.Path) map[string]error {
+func askSecrets(ctx context.Context, client *cli.Client, state *settingsfile.State, paths []model.Path) map[string]error {
 	owned := map[string][]*apiv1.Edit{}
 	for _, path := range paths {
 		if c := state.Contexts[path]; c != nil && c.Owner != "" {
@@ -115,7 +115,7 @@ func withTimeout(ctx context.Context, client *cli.Client, timeout time.Duration)
 }
 
 // noteUnknownSecrets names the owners that have not said whether the secrets of some contexts are set.
-func noteUnknownSecrets(c *cli.Invocation, state *settings.State, paths []model.Path, reasons map[string]error, consequence string) {
+func noteUnknownSecrets(c *cli.Invocation, state *settingsfile.State, paths []model.Path, reasons map[string]error, consequence string) {
 	owned := map[string][]model.Path{}
 	for _, path := range paths {
 		owner := state.Contexts[path].Owner

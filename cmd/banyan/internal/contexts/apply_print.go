@@ -5,14 +5,14 @@ import (
 	"slices"
 
 	"banyan/cmd/banyan/internal/cli"
-	"banyan/settings"
+	"banyan/internal/settingsfile"
 
 	"golang.org/x/term"
 	"google.golang.org/protobuf/types/known/structpb"
 )
 
 // printPlan prints what changes.
-func printPlan(c *cli.Invocation, plan *settings.Plan) error {
+func printPlan(c *cli.Invocation, plan *settingsfile.Plan) error {
 	if plan.Empty() {
 		c.Note("Nothing differs.")
 		return nil
@@ -29,7 +29,7 @@ func printPlan(c *cli.Invocation, plan *settings.Plan) error {
 }
 
 // printBatch prints what a batch changes: in JSON an object for each context.
-func printBatch(c *cli.Invocation, b *settings.Batch) error {
+func printBatch(c *cli.Invocation, b *settingsfile.Batch) error {
 	if !c.JSON {
 		return printLines(c, b.Lines())
 	}
@@ -41,7 +41,7 @@ func printBatch(c *cli.Invocation, b *settings.Batch) error {
 	return nil
 }
 
-func printLines(c *cli.Invocation, lines []settings.Line) error {
+func printLines(c *cli.Invocation, lines []settingsfile.Line) error {
 	if c.JSON {
 		return nil
 	}
@@ -87,7 +87,7 @@ type editForm struct {
 	At       string                     `json:"at,omitempty"`
 }
 
-func editJSON(e *settings.Edit) editForm {
+func editJSON(e *settingsfile.Edit) editForm {
 	form := editForm{Op: e.Op.String(), Path: e.Path.String(), Kind: e.Kind, Label: e.Label, Tags: e.Tags, Settings: map[string]*structpb.Value{}, Secrets: e.Secrets, At: e.Owner}
 	for _, a := range e.Settings {
 		if slices.Contains(e.Secrets, a.Name) {

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"banyan/cmd/banyan/internal/cli"
+	"banyan/internal/settingsfile"
 	"banyan/model"
-	"banyan/settings"
 )
 
 // secretsFile is the file of --secrets: values by name.
@@ -22,7 +22,7 @@ func readSecretsFile(name string) (secretsFile, error) {
 	if err != nil {
 		return nil, &model.Error{Kind: model.KindNotFound, Err: err, Remedy: "name a YAML file of secrets by name"}
 	}
-	return settings.ReadSecrets(name, source, cli.Beside(name))
+	return settingsfile.ReadSecrets(name, source, cli.Beside(name))
 }
 
 // lookup tries the file first, then the environment.
@@ -30,11 +30,11 @@ func (f secretsFile) lookup(name string) (string, bool) {
 	if value, known := f[name]; known {
 		return value, true
 	}
-	return os.LookupEnv(settings.Variable(name))
+	return os.LookupEnv(settingsfile.Variable(name))
 }
 
 // noteUnusedSecrets names the secrets that a plan does not set, and the contexts that get none.
-func noteUnusedSecrets(c *cli.Invocation, secrets secretsFile, plan *settings.Plan) {
+func noteUnusedSecrets(c *cli.Invocation, secrets secretsFile, plan *settingsfile.Plan) {
 	var unnamed, alreadySet, without []string
 	for _, name := range slices.Sorted(maps.Keys(secrets)) {
 		switch set, named := plan.Secrets[name]; {

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"banyan/cmd/banyan/internal/cli"
-	"banyan/rest"
+	"banyan/internal/rest"
 
 	"github.com/spf13/cobra"
 )

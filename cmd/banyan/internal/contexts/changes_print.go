@@ -4,8 +4,8 @@ import (
 	"strings"
 
 	"banyan/cmd/banyan/internal/cli"
-	"banyan/rest"
-	"banyan/settings"
+	"banyan/internal/rest"
+	"banyan/internal/settingsfile"
 )
 
 // maxValueWidth is the width of a value in the list of changes.
@@ -138,12 +138,12 @@ func differingParts(v *rest.ChangedValue) (before, after []string) {
 }
 
 // linesOfValues shows values as "banyan diff" does.
-func linesOfValues(operation string, values []rest.ChangedValue) (lines []settings.Line) {
+func linesOfValues(operation string, values []rest.ChangedValue) (lines []settingsfile.Line) {
 	for _, v := range values {
 		before, after := differingParts(&v)
 		add := func(sign rune, texts []string) {
 			for _, text := range texts {
-				lines = append(lines, settings.Line{Sign: sign, Text: nameOf(&v) + ": " + text})
+				lines = append(lines, settingsfile.Line{Sign: sign, Text: nameOf(&v) + ": " + text})
 			}
 		}
 		if operation != "create" {
@@ -159,14 +159,14 @@ func linesOfValues(operation string, values []rest.ChangedValue) (lines []settin
 	return lines
 }
 
-func remark(text string) settings.Line { return settings.Line{Sign: ' ', Text: text} }
+func remark(text string) settingsfile.Line { return settingsfile.Line{Sign: ' ', Text: text} }
 
-func heading(operation, path, kind string) settings.Line {
-	return settings.Line{Sign: '@', Text: "@@ " + operation + " " + path + " (" + kind + ") @@"}
+func heading(operation, path, kind string) settingsfile.Line {
+	return settingsfile.Line{Sign: '@', Text: "@@ " + operation + " " + path + " (" + kind + ") @@"}
 }
 
-func linesOfChange(change *rest.Change) []settings.Line {
-	lines := []settings.Line{
+func linesOfChange(change *rest.Change) []settingsfile.Line {
+	lines := []settingsfile.Line{
 		heading(change.Operation, change.Path, change.Kind),
 		remark("change " + change.ID + ", by " + authorOf(change) + " at " + cli.WholeSeconds(change.Time)),
 	}

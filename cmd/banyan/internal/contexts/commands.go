@@ -1,6 +1,6 @@
 // Package contexts has the commands that work on any context: reading, finding, watching, changing
 // and moving it, queued requests, settings files and undo. It does not own the commands for a particular
-// kind of context, nor the format of settings files, which package settings has.
+// kind of context, nor the format of settings files, which package settingsfile has.
 //
 // Plan, Apply and ApplyFlags are exported for a test in cmd/banyan, which needs a real node.
 package contexts

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"banyan/cmd/banyan/internal/cli"
+	"banyan/internal/settingsfile"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/settings"
 
 	"github.com/spf13/cobra"
 )
@@ -42,14 +42,14 @@ file's header.`,
 			reasons := askSecrets(ctx, client, state, state.UnknownSecrets(path))
 			noteUnknownSecrets(c, state, state.UnknownSecrets(path), reasons, "the file lists them as optional")
 			noteUnreachable(ctx, c, client, []string{state.OwnerOf(path)})
-			_, err = c.Out.Write(settings.Write(state, path))
+			_, err = c.Out.Write(settingsfile.Write(state, path))
 			return err
 		},
 	}
 }
 
 // fetchState fetches the settings at and below a path.
-func fetchState(ctx context.Context, client *cli.Client, path model.Path) (*settings.State, error) {
+func fetchState(ctx context.Context, client *cli.Client, path model.Path) (*settingsfile.State, error) {
 	// A stream cannot be retried after a login, so a unary request checks the session first.
 	if _, err := cli.Ask(ctx, client, "export", model.Address{Path: path}, client.Session.Who, &apiv1.WhoRequest{}); err != nil {
 		return nil, err
@@ -59,7 +59,7 @@ func fetchState(ctx context.Context, client *cli.Client, path model.Path) (*sett
 		return nil, client.Failure(ctx, "export", model.Address{Path: path}, err)
 	}
 	defer func() { _ = stream.Close() }()
-	r := stateReader{state: &settings.State{Kinds: map[string]*settings.Kind{}, Contexts: map[model.Path]*settings.Context{}}, kinds: map[uint32]*settings.Kind{}}
+	r := stateReader{state: &settingsfile.State{Kinds: map[string]*settingsfile.Kind{}, Contexts: map[model.Path]*settingsfile.Context{}}, kinds: map[uint32]*settingsfile.Kind{}}
 	complete := false
 	for stream.Receive() {
 		part := stream.Msg()
@@ -79,8 +79,8 @@ func fetchState(ctx context.Context, client *cli.Client, path model.Path) (*sett
 
 // stateReader assembles the parts of an export.
 type stateReader struct {
-	state *settings.State
-	kinds map[uint32]*settings.Kind
+	state *settingsfile.State
+	kinds map[uint32]*settingsfile.Kind
 }
 
 func (r *stateReader) read(part *apiv1.ExportResponse) error {
@@ -106,14 +106,14 @@ func (r *stateReader) read(part *apiv1.ExportResponse) error {
 	return nil
 }
 
-func kindOfExport(k *apiv1.ExportKind) (*settings.Kind, error) {
-	kind := &settings.Kind{Name: k.GetName(), Creatable: k.GetCreatable(), Whole: k.GetWhole()}
+func kindOfExport(k *apiv1.ExportKind) (*settingsfile.Kind, error) {
+	kind := &settingsfile.Kind{Name: k.GetName(), Creatable: k.GetCreatable(), Whole: k.GetWhole()}
 	for _, s := range k.GetSettings() {
 		t, err := model.ParseType(s.GetType())
 		if err != nil {
 			return nil, err
 		}
-		setting := settings.Setting{Name: s.GetName(), Type: t, Secret: s.GetSecret(), Local: s.GetLocal()}
+		setting := settingsfile.Setting{Name: s.GetName(), Type: t, Secret: s.GetSecret(), Local: s.GetLocal()}
 		if s.GetDefault() != nil {
 			if setting.Default, err = typedValue(t, s.GetDefault()); err != nil {
 				return nil, err
@@ -124,7 +124,7 @@ func kindOfExport(k *apiv1.ExportKind) (*settings.Kind, error) {
 	return kind, nil
 }
 
-func (r *stateReader) context(c *apiv1.ExportContext) (*settings.Context, error) {
+func (r *stateReader) context(c *apiv1.ExportContext) (*settingsfile.Context, error) {
 	path, err := model.ParsePath(c.GetPath())
 	if err != nil {
 		return nil, err
@@ -137,7 +137,7 @@ func (r *stateReader) context(c *apiv1.ExportContext) (*settings.Context, error)
 	if kind == nil {
 		return nil, model.Errorf(model.KindCorrupt, "the node sent %s before its kind", path)
 	}
-	decoded := &settings.Context{
+	decoded := &settingsfile.Context{
 		Path: path, Kind: kind, Label: c.GetLabel(), Usual: c.GetUsualLabel(), Revision: revision, Owner: strings.Join(c.GetVia(), " > "),
 		Values: map[string]model.Value{}, Secrets: map[string]bool{}, Fixed: c.GetFixed(), Found: c.GetFound(), Tags: c.GetTags(),
 		Kept: c.GetKept(),

@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"banyan/cmd/banyan/internal/cli"
+	"banyan/internal/rest"
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/rest"
-	"banyan/yamlfile"
 
 	"github.com/spf13/cobra"
 )

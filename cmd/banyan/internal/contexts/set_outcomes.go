@@ -13,9 +13,9 @@ import (
 
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/internal/batchid"
+	"banyan/internal/settingsfile"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/settings"
 
 	protobuf "google.golang.org/protobuf/proto"
 )
@@ -73,14 +73,14 @@ type bulkChange struct {
 
 // settingOf returns a setting of a context's kind. If an export hides it, it is described as this
 // node's own kind has it, and visible is false.
-func settingOf(state *settings.State, c *settings.Context, name string) (setting settings.Setting, visible bool) {
+func settingOf(state *settingsfile.State, c *settingsfile.Context, name string) (setting settingsfile.Setting, visible bool) {
 	for _, s := range c.Kind.Settings {
 		if s.Name == name {
 			return s, true
 		}
 	}
 	if own := state.Kinds[c.Kind.Name]; own != nil {
-		if i := slices.IndexFunc(own.Settings, func(s settings.Setting) bool { return s.Name == name }); i >= 0 {
+		if i := slices.IndexFunc(own.Settings, func(s settingsfile.Setting) bool { return s.Name == name }); i >= 0 {
 			setting = own.Settings[i]
 		}
 	}
@@ -89,7 +89,7 @@ func settingOf(state *settings.State, c *settings.Context, name string) (setting
 
 // add describes what would change for a context. One that lacks a setting is skipped, unless the
 // user has listed it by its path.
-func (b *bulkChange) add(state *settings.State, c *settings.Context, listed bool) {
+func (b *bulkChange) add(state *settingsfile.State, c *settingsfile.Context, listed bool) {
 	route := strings.Split(c.Owner, " > ")
 	o := &outcome{Path: c.Path.String(), Site: cmp.Or(route[len(route)-1], state.Node), owner: c.Owner}
 	b.outcomes = append(b.outcomes, o)
@@ -119,7 +119,7 @@ func (b *bulkChange) add(state *settings.State, c *settings.Context, listed bool
 }
 
 // difference describes how a setting changes, or returns "" if it has the value already.
-func (b *bulkChange) difference(c *settings.Context, s *settings.Setting) string {
+func (b *bulkChange) difference(c *settingsfile.Context, s *settingsfile.Setting) string {
 	var after model.Value
 	var err error
 	if text, typed := b.given.Texts[s.Name]; typed {

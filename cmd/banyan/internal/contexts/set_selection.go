@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"banyan/cmd/banyan/internal/cli"
+	"banyan/internal/settingsfile"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/settings"
 
 	"github.com/spf13/cobra"
 )
@@ -122,7 +122,7 @@ func readSelectionValues(c *cli.Invocation, cmd *cobra.Command, pairs []string, 
 		if err != nil {
 			return given, nil, &model.Error{Kind: model.KindNotFound, Err: err, Remedy: "name a YAML file of secrets by the name of their setting"}
 		}
-		if hidden, err = settings.ReadSecrets(file, source, cli.Beside(file)); err != nil {
+		if hidden, err = settingsfile.ReadSecrets(file, source, cli.Beside(file)); err != nil {
 			return given, nil, &model.Error{Kind: model.KindInvalid, Detail: "the file of secrets", Err: err}
 		}
 	}
@@ -170,7 +170,7 @@ func readSecret(c *cli.Invocation, name string) (string, error) {
 }
 
 // selectContexts returns the selected contexts in path order, and the state that holds them.
-func selectContexts(ctx context.Context, c *cli.Invocation, client *cli.Client, patterns []model.Pattern, f *selectionFlags) (*settings.State, []*settings.Context, error) {
+func selectContexts(ctx context.Context, c *cli.Invocation, client *cli.Client, patterns []model.Pattern, f *selectionFlags) (*settingsfile.State, []*settingsfile.Context, error) {
 	var paths []model.Path
 	for _, pattern := range patterns {
 		found, err := matchingPaths(ctx, client, pattern, f)
@@ -198,7 +198,7 @@ func selectContexts(ctx context.Context, c *cli.Invocation, client *cli.Client, 
 	if err != nil {
 		return nil, nil, err
 	}
-	selected := make([]*settings.Context, len(paths))
+	selected := make([]*settingsfile.Context, len(paths))
 	for i, path := range paths {
 		if selected[i] = state.Contexts[path]; selected[i] == nil {
 			return nil, nil, &model.Error{Kind: model.KindNotFound, Op: "set", Path: path, Remedy: "for the devices below a path, write PATH/**"}

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"banyan/cmd/banyan/internal/cli"
+	"banyan/internal/rest"
+	"banyan/internal/settingsfile"
 	"banyan/model"
-	"banyan/rest"
-	"banyan/settings"
 
 	"github.com/spf13/cobra"
 )
@@ -67,7 +67,7 @@ func printUndone(c *cli.Invocation, done *rest.Undone) error {
 		return c.PrintJSON(done)
 	}
 
-	var lines []settings.Line
+	var lines []settingsfile.Line
 	count := map[string]int{}
 	for _, step := range done.Steps {
 		count[step.Outcome]++

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"banyan/cmd/banyan/internal/cli"
-	"banyan/condition"
+	"banyan/internal/condition"
 	"banyan/model"
 	"banyan/proto/apiv1"
 

@@ -2,7 +2,7 @@ package federation
 
 import (
 	"banyan/cmd/banyan/internal/cli"
-	"banyan/doctor"
+	"banyan/internal/doctor"
 	"banyan/model"
 
 	"github.com/spf13/cobra"

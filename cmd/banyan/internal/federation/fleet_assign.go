@@ -8,8 +8,8 @@ import (
 	"unicode/utf8"
 
 	"banyan/cmd/banyan/internal/cli"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 	"banyan/proto/apiv1"
 
 	"github.com/spf13/cobra"

@@ -8,7 +8,7 @@ import (
 
 	"banyan/access"
 	"banyan/cmd/banyan/internal/cli"
-	"banyan/internal/tunnel"
+	"banyan/internal/net/tunnel"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/pki"

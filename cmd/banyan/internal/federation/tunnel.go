@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"banyan/cmd/banyan/internal/cli"
-	"banyan/internal/tunnel"
+	"banyan/internal/net/tunnel"
 	"banyan/model"
 
 	"github.com/spf13/cobra"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"banyan/cmd/banyan/internal/cli"
-	"banyan/internal/tunnel"
+	"banyan/internal/net/tunnel"
 	"banyan/model"
 	"banyan/proto/apiv1"
 

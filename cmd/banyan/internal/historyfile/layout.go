@@ -9,9 +9,9 @@ import (
 	"unicode"
 
 	"banyan/internal/invalid"
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
+	"banyan/internal/text/sheet"
 	"banyan/model"
-	"banyan/yamlfile/sheet"
 )
 
 // The usual names of columns, in the form that normalizeName returns.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
 )
 
 // stamp is a parsed timestamp whose date order and time zone are not yet resolved.

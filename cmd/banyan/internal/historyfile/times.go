@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"banyan/internal/invalid"
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
 	"banyan/model"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"banyan/internal/release"
 	"banyan/internal/release/releasetest"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/waittest"
 )
 
 func TestAKillCountsAlsoIfTheWholeServiceIsStopped(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"banyan/internal/needs"
 	"banyan/internal/release"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 )
 

@@ -6,8 +6,8 @@ import (
 	"os/signal"
 	"syscall"
 
-	"banyan/internal/formats"
 	"banyan/internal/release"
+	"banyan/internal/release/formats"
 	"banyan/model"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/formats"
 	"banyan/internal/release"
+	"banyan/internal/release/formats"
 	"banyan/internal/release/releasetest"
 
 	"github.com/hashicorp/go-hclog"

@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/promrules"
-	"banyan/internal/promtargets"
+	"banyan/internal/prometheus/promrules"
+	"banyan/internal/prometheus/promtargets"
+	"banyan/internal/settingsfile"
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
-	"banyan/settings"
-	"banyan/yamlfile"
 )
 
 // maxFiles is how many files scrape_config_files can match.
@@ -134,8 +134,8 @@ func (c *converter) add(j *job) {
 		j.refuse(j.start, "a node has at most %d lists of targets", promtargets.MaxJobs)
 	}
 	list := fmt.Sprintf("  %s/%s:\n    kind: prometheus-targets\n    settings:\n%s", c.Folder, j.segment, j.settings)
-	if len(c.File)+len(list) > settings.MaxFileBytes {
-		j.refuse(j.start, "a settings file has at most %d bytes", settings.MaxFileBytes)
+	if len(c.File)+len(list) > settingsfile.MaxFileBytes {
+		j.refuse(j.start, "a settings file has at most %d bytes", settingsfile.MaxFileBytes)
 	}
 
 	for _, r := range j.refusals {

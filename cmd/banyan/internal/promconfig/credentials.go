@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"banyan/devices"
-	"banyan/internal/lazyregexp"
-	"banyan/yamlfile"
+	"banyan/internal/text/lazyregexp"
+	"banyan/internal/text/yamlfile"
 )
 
 // secret is a value that is given in place, or as the name of a file.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"banyan/internal/promtargets"
-	"banyan/yamlfile"
+	"banyan/internal/prometheus/promtargets"
+	"banyan/internal/text/yamlfile"
 )
 
 // fileRefresh is the longest interval at which a file of targets is read. Prometheus also watches

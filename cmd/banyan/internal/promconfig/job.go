@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"banyan/devices"
-	"banyan/internal/promtargets"
-	"banyan/internal/relabeling"
+	"banyan/internal/prometheus/promtargets"
+	"banyan/internal/prometheus/relabeling"
 
 	"github.com/prometheus/prometheus/model/relabel"
 )

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"banyan/internal/lazyregexp"
-	"banyan/internal/promrules"
+	"banyan/internal/prometheus/promrules"
+	"banyan/internal/text/lazyregexp"
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
-	"banyan/yamlfile"
 
 	common "github.com/prometheus/common/model"
 	"go.yaml.in/yaml/v4"

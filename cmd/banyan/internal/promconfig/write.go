@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"banyan/internal/lazyregexp"
-	"banyan/internal/promrules"
+	"banyan/internal/prometheus/promrules"
+	"banyan/internal/text/lazyregexp"
 	"banyan/model"
 
 	common "github.com/prometheus/common/model"

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
 )
 
 // formats are the driver's formats, with their size in registers and the names that vendors use.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"unicode"
 
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
+	"banyan/internal/text/sheet"
 	"banyan/model"
-	"banyan/yamlfile/sheet"
 )
 
 // role is a meaning that a column can have. headers lists its usual headers, as normalizeName

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
+	"banyan/devices/profiles"
+	"banyan/internal/text/sheet"
 	"banyan/model"
-	"banyan/profiles"
-	"banyan/yamlfile/sheet"
 )
 
 // MaxBytes is the maximum size of a list.

@@ -10,8 +10,8 @@ import (
 	"banyan/devices"
 	"banyan/devices/devicetest"
 	"banyan/devices/modbus"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 	"banyan/model"
 
 	"github.com/xuri/excelize/v2"

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
 	"banyan/model"
 )
 

@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/backup"
-	"banyan/durable"
 	"banyan/internal/backoff"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/pki"
 	"banyan/server"
+	"banyan/store/backup"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -47,9 +47,9 @@ func Finished(dir string) bool {
 
 // CreateNode fills the data directory with a new node, or with the keys of a cluster that it joins.
 func (b *FirstStart) CreateNode(ctx context.Context) error {
-	err := durable.MakeDirs(b.File.Data, 0o700)
+	err := atomicfile.MakeDirs(b.File.Data, 0o700)
 	if err == nil {
-		err = durable.Replace(filepath.Join(b.File.Data, UnfinishedFile), nil, 0o600)
+		err = atomicfile.Replace(filepath.Join(b.File.Data, UnfinishedFile), nil, 0o600)
 	}
 	switch {
 	case err != nil:
@@ -132,7 +132,7 @@ func (b *FirstStart) complete(marker string) error {
 	if err := os.Remove(filepath.Join(b.File.Data, marker)); err != nil {
 		return err
 	}
-	if err := durable.SyncDir(b.File.Data); err != nil {
+	if err := atomicfile.SyncDir(b.File.Data); err != nil {
 		return err
 	}
 	b.Log.Info("first start complete")

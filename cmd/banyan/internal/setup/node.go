@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strconv"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/server"
@@ -101,8 +101,8 @@ func CertificateHosts(api string, given []string) []string {
 func Configure(dir string, content []byte) (server.File, error) {
 	name := filepath.Join(dir, ConfigName)
 	if _, err := os.Stat(name); errors.Is(err, fs.ErrNotExist) {
-		if err = durable.MakeDirs(dir, 0o700); err == nil {
-			err = durable.Create(name, content, 0o600)
+		if err = atomicfile.MakeDirs(dir, 0o700); err == nil {
+			err = atomicfile.Create(name, content, 0o600)
 		}
 		if err != nil {
 			return server.File{}, model.Errorf(model.KindInvalid, "cannot write to %s as user %d: %w", dir, os.Geteuid(), err)

@@ -5,7 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/server"
 )
@@ -15,7 +15,7 @@ const resetFile = ".reset"
 
 // MarkReset has bootstrap redeem its invitation, although the directory holds a node.
 func MarkReset(dir string) error {
-	return durable.Replace(filepath.Join(dir, resetFile), nil, 0o600)
+	return atomicfile.Replace(filepath.Join(dir, resetFile), nil, 0o600)
 }
 
 // WasReset reports whether FinishReset is due.

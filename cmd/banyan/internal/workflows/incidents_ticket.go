@@ -3,9 +3,9 @@ package workflows
 import (
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/internal/invalid"
+	"banyan/internal/rest"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/rest"
 
 	"github.com/spf13/cobra"
 )

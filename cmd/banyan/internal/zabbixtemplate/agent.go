@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
 )
 
 // activeOnly are the keys that an agent answers only in active checks.

@@ -16,8 +16,8 @@ import (
 	"slices"
 	"strings"
 
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
-	"banyan/yamlfile"
 )
 
 // maxTemplates bounds the work for a file, in which each template may link all the others.

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/devices/profiles"
 	"banyan/devices/snmp"
 	"banyan/devices/zabbix"
-	"banyan/profiles"
 )
 
 func convert(source string) (profile, notes string, err error) {

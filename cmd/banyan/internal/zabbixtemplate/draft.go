@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"banyan/internal/clip"
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/clip"
+	"banyan/internal/text/lazyregexp"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
 )
 
 func (s step) active() bool { return !s.passive() }

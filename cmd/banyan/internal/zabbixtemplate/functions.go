@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"banyan/condition"
-	"banyan/internal/lazyregexp"
+	"banyan/internal/condition"
+	"banyan/internal/text/lazyregexp"
 )
 
 // function translates a function whose arguments are other terms, such as abs or between.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
 )
 
 // itemTypes lists the item types in the order of their numbers in old exports.

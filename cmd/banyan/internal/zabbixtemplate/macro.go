@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
 	"banyan/model"
 )
 

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/condition"
+	"banyan/devices/profiles"
 	"banyan/devices/zabbix"
+	"banyan/internal/condition"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // withItems is a template with one trigger. The item hw is 0 where the device lacks it.

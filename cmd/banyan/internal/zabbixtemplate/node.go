@@ -11,7 +11,7 @@ import (
 	"sort"
 	"strings"
 
-	"banyan/yamlfile"
+	"banyan/internal/text/yamlfile"
 
 	"go.yaml.in/yaml/v4"
 )

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
 )
 
 // standardNames lists, for a parent, the names of its children from the number 1 on. They are the

@@ -10,9 +10,9 @@ import (
 	"strconv"
 	"strings"
 
-	"banyan/condition"
-	"banyan/internal/lazyregexp"
-	"banyan/profiles"
+	"banyan/devices/profiles"
+	"banyan/internal/condition"
+	"banyan/internal/text/lazyregexp"
 )
 
 const snmpIndex = "{#SNMPINDEX}"

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
 )
 
 // Banyan runs no JavaScript. This file recognises the scripts that need no interpreter.

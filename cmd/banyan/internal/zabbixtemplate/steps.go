@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/profiles"
+	"banyan/devices/profiles"
 )
 
 // stepTypes lists the preprocessing step types in the order of their numbers in old exports.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
 )
 
 // Limits of an expression.

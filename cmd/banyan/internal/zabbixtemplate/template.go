@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/profiles"
+	"banyan/devices/profiles"
 )
 
 // The kinds of devices.

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"banyan/condition"
-	"banyan/internal/lazyregexp"
+	"banyan/internal/condition"
+	"banyan/internal/text/lazyregexp"
 	"banyan/model"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"banyan/internal/lazyregexp"
-	"banyan/profiles"
+	"banyan/devices/profiles"
+	"banyan/internal/text/lazyregexp"
 )
 
 // trigger is a trigger or a trigger prototype, and the check that it becomes.

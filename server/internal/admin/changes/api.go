@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"banyan/internal/batchid"
+	"banyan/internal/rest"
 	"banyan/model"
-	"banyan/rest"
 	"banyan/server/internal/core/auth"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"banyan/internal/diskspace"
+	"banyan/internal/sys/diskspace"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/releases"

@@ -9,10 +9,10 @@ import (
 
 	"banyan/access"
 	"banyan/internal/batchid"
+	"banyan/internal/settingsfile"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
-	"banyan/settings"
 )
 
 // An undo is sent as an ordinary batch, so that every node on the way checks and audits it as one. Its
@@ -88,7 +88,7 @@ func (s *Service) refuseEnforced(v *viewer, steps []row) {
 	}
 }
 
-// names returns what a step sets, as in settings.Names, or nil if it does more than set.
+// names returns what a step sets, as in settingsfile.Names, or nil if it does more than set.
 func (r *row) names() (names []string) {
 	if r.Op != opSet {
 		return nil
@@ -98,9 +98,9 @@ func (r *row) names() (names []string) {
 		case "":
 			names = append(names, it.Name)
 		case sortTag:
-			names = append(names, settings.TagPrefix+it.Name)
+			names = append(names, settingsfile.TagPrefix+it.Name)
 		case sortLabel:
-			names = append(names, settings.LabelName)
+			names = append(names, settingsfile.LabelName)
 		default:
 			return nil
 		}

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"banyan/access"
-	"banyan/internal/clip"
+	"banyan/internal/text/clip"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/isolation"

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/rest"
 	"banyan/model"
-	"banyan/rest"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/alerting/notify"

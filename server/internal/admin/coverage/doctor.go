@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/doctor"
+	"banyan/internal/doctor"
 	"banyan/model"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"banyan/devices"
+	"banyan/internal/rest"
 	"banyan/model"
-	"banyan/rest"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/serving/catalog/inventory"

@@ -7,8 +7,8 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
+	"banyan/internal/rest"
 	"banyan/model"
-	"banyan/rest"
 	"banyan/server/internal/alerting/notify"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/subjects"

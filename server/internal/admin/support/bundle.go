@@ -15,7 +15,7 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
-	"banyan/internal/keptlog"
+	"banyan/internal/logging/keptlog"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"

@@ -10,8 +10,8 @@ import (
 
 	"banyan/access"
 	"banyan/internal/invalid"
-	"banyan/internal/keptlog"
-	"banyan/logging"
+	"banyan/internal/logging"
+	"banyan/internal/logging/keptlog"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 

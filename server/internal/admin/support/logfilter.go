@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"banyan/access"
-	"banyan/logging"
+	"banyan/internal/logging"
 	"banyan/model"
 	"banyan/server/internal/core/isolation"
 )

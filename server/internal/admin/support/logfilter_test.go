@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"banyan/access"
-	"banyan/logging"
+	"banyan/internal/logging"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"
 )

@@ -7,7 +7,7 @@ import (
 
 	"banyan/access"
 	"banyan/internal/invalid"
-	"banyan/internal/tunnel"
+	"banyan/internal/net/tunnel"
 	"banyan/model"
 	"banyan/server/internal/admin/support/netcheck"
 	"banyan/server/internal/core/controller"

@@ -8,10 +8,10 @@ import (
 	"sync"
 
 	"banyan/access"
-	"banyan/doctor"
-	"banyan/internal/keptlog"
+	"banyan/internal/doctor"
+	"banyan/internal/logging/keptlog"
+	"banyan/internal/net/tunnel"
 	"banyan/internal/release"
-	"banyan/internal/tunnel"
 	"banyan/model"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"

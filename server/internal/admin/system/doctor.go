@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/doctor"
+	"banyan/internal/doctor"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/server/internal/core/config"

@@ -1,7 +1,7 @@
 package system
 
 import (
-	"banyan/doctor"
+	"banyan/internal/doctor"
 	"banyan/server/internal/core/config"
 )
 

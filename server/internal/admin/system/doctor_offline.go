@@ -7,8 +7,8 @@ import (
 	"os"
 	"time"
 
-	"banyan/doctor"
 	"banyan/failover"
+	"banyan/internal/doctor"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/server/internal/core/cluster"

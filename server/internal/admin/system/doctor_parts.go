@@ -9,7 +9,7 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
-	"banyan/doctor"
+	"banyan/internal/doctor"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/server/internal/core/controller"

@@ -1,8 +1,8 @@
 package system
 
 import (
-	"banyan/doctor"
-	"banyan/internal/sandbox"
+	"banyan/internal/doctor"
+	"banyan/internal/sys/sandbox"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/federation/backups"
 )

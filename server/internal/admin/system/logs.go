@@ -1,7 +1,7 @@
 package system
 
 import (
-	"banyan/logging"
+	"banyan/internal/logging"
 	"banyan/model"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"banyan/doctor"
-	"banyan/internal/memlimit"
+	"banyan/internal/doctor"
+	"banyan/internal/sys/memlimit"
 	"banyan/model"
 
 	"github.com/hashicorp/go-hclog"

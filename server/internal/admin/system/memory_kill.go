@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"banyan/internal/backoff"
-	"banyan/internal/memlimit"
+	"banyan/internal/sys/memlimit"
 	"banyan/server/internal/core/controller"
 
 	"github.com/hashicorp/go-hclog"

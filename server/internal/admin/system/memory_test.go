@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"banyan/doctor"
-	"banyan/internal/memlimit"
+	"banyan/internal/doctor"
+	"banyan/internal/sys/memlimit"
 	"banyan/server/internal/core/controller"
 
 	"github.com/hashicorp/go-hclog"

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"banyan/access"
-	"banyan/doctor"
+	"banyan/internal/doctor"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/server/internal/collection/devicehub"

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/egress"
+	"banyan/internal/net/egress"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/builtin"

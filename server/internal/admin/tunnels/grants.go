@@ -6,7 +6,7 @@ import (
 
 	"banyan/access"
 	"banyan/internal/invalid"
-	"banyan/internal/tunnel"
+	"banyan/internal/net/tunnel"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"

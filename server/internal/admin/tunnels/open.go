@@ -10,7 +10,7 @@ import (
 
 	"banyan/access"
 	"banyan/internal/invalid"
-	"banyan/internal/tunnel"
+	"banyan/internal/net/tunnel"
 	"banyan/model"
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/auth"

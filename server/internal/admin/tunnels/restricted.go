@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"syscall"
 
-	"banyan/internal/tunnel"
+	"banyan/internal/net/tunnel"
 )
 
 // restrictedAddresses are the addresses that a tunnel may not reach merely because their subnet is listed.

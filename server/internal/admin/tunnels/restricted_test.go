@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/tunnel"
+	"banyan/internal/net/tunnel"
 )
 
 func TestWhichAddressesATunnelReaches(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/internal/tunnel"
+	"banyan/internal/net/tunnel"
 	"banyan/model"
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/auth"

@@ -1,6 +1,6 @@
 // Package tunnels lets a user at a higher tier reach a TCP port of a device. Every node on the way
 // authorizes each call, counts the bytes and records the session, and the device's own node connects.
-// It does not own the format of the stream, which internal/tunnel has.
+// It does not own the format of the stream, which internal/net/tunnel has.
 package tunnels
 
 import (
@@ -10,7 +10,7 @@ import (
 
 	"banyan/access"
 	"banyan/internal/invalid"
-	"banyan/internal/tunnel"
+	"banyan/internal/net/tunnel"
 	"banyan/model"
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/auth"

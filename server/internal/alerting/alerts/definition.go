@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"banyan/condition"
 	"banyan/devices"
+	"banyan/internal/condition"
 	"banyan/internal/invalid"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/builtin"

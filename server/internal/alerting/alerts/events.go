@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/condition"
 	"banyan/internal/backoff"
+	"banyan/internal/condition"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/alerts/lifecycle"

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"banyan/condition"
+	"banyan/internal/condition"
 	"banyan/internal/invalid"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/lifecycle"

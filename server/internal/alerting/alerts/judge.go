@@ -4,8 +4,8 @@ import (
 	"math"
 	"time"
 
-	"banyan/condition"
 	"banyan/devices"
+	"banyan/internal/condition"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/alerts/template"

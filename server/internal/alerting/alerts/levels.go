@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"banyan/condition"
+	"banyan/internal/condition"
 	"banyan/internal/invalid"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/lifecycle"

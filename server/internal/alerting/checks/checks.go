@@ -10,8 +10,8 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 	"banyan/server/internal/alerting/checks/rule"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"

@@ -5,9 +5,9 @@ import (
 	"sync"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/internal/invalid"
 	"banyan/model"
-	"banyan/profiles"
 	"banyan/server/internal/alerting/checks/rule"
 	"banyan/server/internal/core/tags"
 )

@@ -4,9 +4,9 @@ import (
 	"math"
 	"slices"
 
-	"banyan/condition"
+	"banyan/devices/profiles"
+	"banyan/internal/condition"
 	"banyan/model"
-	"banyan/profiles"
 	"banyan/server/internal/alerting/checks/rule"
 	"banyan/tree"
 )

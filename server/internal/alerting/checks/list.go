@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"banyan/access"
+	"banyan/devices/profiles"
 	"banyan/internal/invalid"
 	"banyan/model"
-	"banyan/profiles"
 	"banyan/server/internal/alerting/checks/rule"
 	"banyan/server/internal/core/controller"
 )

@@ -1,8 +1,8 @@
 package checks
 
 import (
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 	"banyan/tree"
 )
 

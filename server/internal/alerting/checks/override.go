@@ -10,14 +10,14 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/devices/profiles"
 	"banyan/internal/invalid"
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
-	"banyan/profiles"
 	"banyan/server/internal/alerting/checks/rule"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/tags"
 	"banyan/tree"
-	"banyan/yamlfile"
 )
 
 const (

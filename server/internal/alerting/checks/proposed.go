@@ -7,8 +7,8 @@ import (
 	"strings"
 	"sync"
 
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 	"banyan/server/internal/alerting/checks/rule"
 	"banyan/server/internal/core/tags"
 	"banyan/tree"

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 	"banyan/server/internal/alerting/checks/rule"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"

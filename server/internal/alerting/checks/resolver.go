@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 	"banyan/server/internal/alerting/checks/rule"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"

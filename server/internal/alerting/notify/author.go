@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"banyan/doctor"
+	"banyan/internal/doctor"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/core/controller"

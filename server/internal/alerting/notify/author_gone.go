@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"banyan/access"
-	"banyan/fault"
+	"banyan/internal/fault"
 	"banyan/model"
 	"banyan/server/internal/core/runas"
 )

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"banyan/egress"
 	"banyan/internal/invalid"
+	"banyan/internal/net/egress"
 	"banyan/server/internal/alerting/notify/inbound"
 	"banyan/server/internal/alerting/notify/message"
 	"banyan/server/internal/alerting/notify/transport"

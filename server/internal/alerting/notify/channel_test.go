@@ -13,7 +13,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/alerting/notify/message"
 	"banyan/server/internal/alerting/notify/transport"

@@ -10,6 +10,7 @@ import (
 
 	"banyan/access"
 	"banyan/internal/invalid"
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
 	"banyan/server/internal/alerting/notify/message"
 	"banyan/server/internal/alerting/notify/pagerduty"
@@ -18,7 +19,6 @@ import (
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/runas"
 	"banyan/tree"
-	"banyan/yamlfile"
 )
 
 // channels is the controller of all kinds of channels.

@@ -9,7 +9,7 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
-	"banyan/doctor"
+	"banyan/internal/doctor"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/lifecycle"

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/server/internal/alerting/notify/message"
 	"banyan/server/internal/alerting/notify/transport"
 )

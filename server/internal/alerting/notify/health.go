@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/fault"
+	"banyan/internal/fault"
 	"banyan/model"
 	"banyan/server/internal/alerting/notify/message"
 	"banyan/server/internal/alerting/notify/transport"

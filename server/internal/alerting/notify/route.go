@@ -7,6 +7,7 @@ import (
 
 	"banyan/internal/invalid"
 	weekly "banyan/internal/schedule"
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/notify/paging"
@@ -14,7 +15,6 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/runas"
 	"banyan/server/internal/core/tags"
-	"banyan/yamlfile"
 )
 
 // route is the validated settings of a route. It is immutable.

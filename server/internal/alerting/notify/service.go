@@ -5,7 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"banyan/egress"
+	"banyan/internal/net/egress"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/notify/inbound"

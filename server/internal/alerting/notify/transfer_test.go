@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"banyan/internal/backoff"
-	"banyan/internal/porttest"
+	"banyan/internal/testing/porttest"
 	"banyan/model"
 	"banyan/server/internal/alerting/notify/message"
 )

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
-	"banyan/internal/httpclient"
-	"banyan/internal/needs"
-	"banyan/internal/porttest"
+	"banyan/internal/net/httpclient"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 
 	"github.com/xmppo/go-xmpp"
 )

@@ -10,8 +10,8 @@ import (
 
 	"banyan/access"
 	"banyan/internal/invalid"
+	"banyan/internal/rest"
 	"banyan/model"
-	"banyan/rest"
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/auth/contact"

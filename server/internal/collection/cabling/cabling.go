@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/doctor"
+	"banyan/internal/doctor"
 	"banyan/model"
 	"banyan/server/internal/collection/cabling/graph"
 	"banyan/server/internal/core/controller"

@@ -11,7 +11,7 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"

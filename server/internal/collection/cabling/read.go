@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"banyan/devices"
-	"banyan/internal/clip"
+	"banyan/internal/text/clip"
 	"banyan/model"
 	"banyan/server/internal/collection/cabling/graph"
 	"banyan/tree"

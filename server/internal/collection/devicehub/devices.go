@@ -10,9 +10,9 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
+	"banyan/devices/profiles"
 	"banyan/internal/idmap"
 	"banyan/model"
-	"banyan/profiles"
 	"banyan/server/internal/collection/disks"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"

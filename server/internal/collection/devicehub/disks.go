@@ -1,8 +1,8 @@
 package devicehub
 
 import (
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 	"banyan/tree"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 	"unicode"
 
-	"banyan/internal/clip"
+	"banyan/internal/text/clip"
 	"banyan/model"
 	"banyan/store"
 	"banyan/tree"

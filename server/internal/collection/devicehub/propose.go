@@ -12,7 +12,7 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
-	"banyan/internal/clip"
+	"banyan/internal/text/clip"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"banyan/access"
-	"banyan/internal/clip"
+	"banyan/internal/text/clip"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"

@@ -9,7 +9,7 @@ import (
 	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/timeseries/leftout"
+	"banyan/server/internal/timeseries/droppedseries"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -76,7 +76,7 @@ func (p *contextSink) storeLeftOut(device model.Path, at model.Time) (changed bo
 		return false, err
 	}
 
-	report := leftout.Report{Series: devices.LeftOut(live.Sample.Value.Text()), From: at.Std().UnixMilli(), Ended: live.Sample.Owner.Std().Add(lingerFor).UnixMilli()}
+	report := droppedseries.Report{Series: devices.LeftOut(live.Sample.Value.Text()), From: at.Std().UnixMilli(), Ended: live.Sample.Owner.Std().Add(lingerFor).UnixMilli()}
 	changes, err := report.Changes(p.hub.tree, target, p.hub.commits.NewID)
 	if err != nil {
 		return false, err

@@ -14,10 +14,10 @@ import (
 	"sync"
 	"time"
 
-	"banyan/condition"
+	"banyan/devices/profiles"
 	"banyan/internal/backoff"
+	"banyan/internal/condition"
 	"banyan/model"
-	"banyan/profiles"
 	"banyan/server/internal/collection/disks/trend"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"

@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"banyan/access"
-	"banyan/condition"
+	"banyan/internal/condition"
+	"banyan/internal/rest"
 	"banyan/model"
-	"banyan/rest"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/subjects"

@@ -1,9 +1,9 @@
 package disks
 
 import (
-	"banyan/condition"
+	"banyan/devices/profiles"
+	"banyan/internal/condition"
 	"banyan/model"
-	"banyan/profiles"
 	"banyan/tree"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"banyan/devices"
 	"banyan/internal/invalid"
-	"banyan/internal/promtargets"
-	"banyan/internal/relabeling"
+	"banyan/internal/prometheus/promtargets"
+	"banyan/internal/prometheus/relabeling"
 	"banyan/server/internal/core/controller"
 )
 

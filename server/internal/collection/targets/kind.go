@@ -9,7 +9,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/prometheus"
-	"banyan/internal/promtargets"
+	"banyan/internal/prometheus/promtargets"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"

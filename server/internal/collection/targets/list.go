@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/egress"
-	"banyan/internal/promtargets"
+	"banyan/internal/net/egress"
+	"banyan/internal/prometheus/promtargets"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"

@@ -11,7 +11,7 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
-	"banyan/doctor"
+	"banyan/internal/doctor"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"

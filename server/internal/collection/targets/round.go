@@ -10,7 +10,7 @@ import (
 	"banyan/access"
 	"banyan/devices"
 	"banyan/devices/prometheus"
-	"banyan/internal/promtargets"
+	"banyan/internal/prometheus/promtargets"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/capool"
-	"banyan/internal/httpclient"
-	"banyan/internal/promtargets"
+	"banyan/internal/net/capool"
+	"banyan/internal/net/httpclient"
+	"banyan/internal/prometheus/promtargets"
 	"banyan/server/internal/core/controller"
 )
 

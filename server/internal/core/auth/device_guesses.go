@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"banyan/doorstep"
+	"banyan/internal/net/connlimit"
 	"banyan/model"
 )
 
@@ -44,7 +44,7 @@ func (t *Tokens) LoginCaller(ctx context.Context, broker model.ContextID, name, 
 	if token == nil || !within(token.from, address) {
 		return Caller{}, errWrongLogin()
 	}
-	if err := token.login.check(ctx, t.passwords, password, doorstep.SourceOf(address), t.now()); err != nil {
+	if err := token.login.check(ctx, t.passwords, password, connlimit.SourceOf(address), t.now()); err != nil {
 		return Caller{}, err
 	}
 

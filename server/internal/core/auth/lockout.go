@@ -9,11 +9,11 @@ import (
 	"sync"
 	"time"
 
-	"banyan/doorstep"
+	"banyan/internal/net/connlimit"
 	"banyan/model"
 )
 
-// Limits on password attempts. A source is an address as doorstep.Source defines it.
+// Limits on password attempts. A source is an address as connlimit.Source defines it.
 const (
 	MostTries         = 5
 	MostTriesOfSource = 50
@@ -41,7 +41,7 @@ type tries map[string][]time.Time
 // whether the name or the source is locked.
 func (l *lockout) Begin(name, source string) error {
 	name = triedName(name)
-	source = doorstep.SourceOf(source)
+	source = connlimit.SourceOf(source)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := l.now()
@@ -112,7 +112,7 @@ func (l *lockout) succeeded(name, source string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.names, name)
-	l.sources.dropLast(doorstep.SourceOf(source))
+	l.sources.dropLast(connlimit.SourceOf(source))
 }
 
 // refund uncounts only the last attempt of a name and a source. It is for a correct password when a
@@ -122,7 +122,7 @@ func (l *lockout) refund(name, source string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.names.dropLast(name)
-	l.sources.dropLast(doorstep.SourceOf(source))
+	l.sources.dropLast(connlimit.SourceOf(source))
 }
 
 func (t tries) dropLast(what string) {

@@ -3,7 +3,7 @@ package auth
 import (
 	"time"
 
-	"banyan/doorstep"
+	"banyan/internal/net/connlimit"
 )
 
 // An attempt that a broken directory could not check must not lock its user out. However, it may
@@ -33,7 +33,7 @@ func (l *lockout) beginAttempt(name, address string) (*attempt, error) {
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	now, source := l.now(), doorstep.SourceOf(address)
+	now, source := l.now(), connlimit.SourceOf(address)
 	nameOpen := l.names.count(name, now) < MostTries || l.outageNames.count(name, now) > 0
 	sourceOpen := l.sources.count(source, now)-l.outageSources.count(source, now) < MostTriesOfSource
 	if !nameOpen || !sourceOpen {
@@ -55,7 +55,7 @@ func (l *lockout) attemptFailed(a *attempt, v *Verdict) {
 		l.outageNames.add(a.name, a.began)
 	}
 
-	source := doorstep.SourceOf(a.address)
+	source := connlimit.SourceOf(a.address)
 	switch {
 	case v.Searched: // another directory may have checked the password
 	case a.locked != nil: // nothing has checked it
@@ -72,7 +72,7 @@ func (l *lockout) attemptSucceeded(a *attempt, id *Identity, sharesName bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.names, identityKey(id))
-	l.sources.dropLast(doorstep.SourceOf(a.address))
+	l.sources.dropLast(connlimit.SourceOf(a.address))
 	switch {
 	case !sharesName:
 		delete(l.names, a.name)

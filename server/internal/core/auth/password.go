@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/memlimit"
+	"banyan/internal/sys/memlimit"
 	"banyan/model"
 
 	"golang.org/x/crypto/argon2"

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/doorstep"
+	"banyan/internal/net/connlimit"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"
@@ -104,7 +104,7 @@ func newLimits(t *tree.Tree, now func() time.Time) *limits {
 // are given as HOST:PORT. It has its own buckets, so exhausting it does not block logins.
 func NewAddressLimit(now func() time.Time) (admits func(address string) bool) {
 	l := newLimits(nil, now)
-	return func(address string) bool { return l.admitAnonymous(doorstep.SourceOf(address), now()) == nil }
+	return func(address string) bool { return l.admitAnonymous(connlimit.SourceOf(address), now()) == nil }
 }
 
 // observe marks that limits may have changed.
@@ -137,7 +137,7 @@ func (t TooMany) RetryAfter() time.Duration { return t.After }
 func (l *limits) Admit(c *Caller, address string) error {
 	now := l.Now()
 	if c.Allowance == nil {
-		return l.admitAnonymous(doorstep.SourceOf(address), now)
+		return l.admitAnonymous(connlimit.SourceOf(address), now)
 	}
 	a := c.Allowance
 	a.mu.Lock()

@@ -12,8 +12,8 @@ import (
 	"slices"
 	"time"
 
-	"banyan/durable"
 	"banyan/internal/backoff"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/server/internal/core/controller"
@@ -101,7 +101,7 @@ func (d *Directory) addPending(ctx context.Context, s *store.Store, r Reset) (Re
 	outcome := c.outcome()
 	outcome.Pending = true
 	plain, _ := json.Marshal(append(pending, r)) // plain fields
-	return outcome, durable.ReplaceAsOwner(filepath.Join(d.Path, resetsFile), d.Sealer.Seal(plain, model.ContextID{}, resetsFile), 0o600)
+	return outcome, atomicfile.ReplaceAsOwner(filepath.Join(d.Path, resetsFile), d.Sealer.Seal(plain, model.ContextID{}, resetsFile), 0o600)
 }
 
 // include merges an earlier pending reset of the same user into r, unless that one is outdated.
@@ -147,7 +147,7 @@ func (d *Directory) drain(ctx context.Context, log hclog.Logger, apply func(cont
 	if err := os.RemoveAll(filepath.Join(d.Path, resetsFile)); err != nil {
 		return err
 	}
-	return durable.SyncDir(d.Path)
+	return atomicfile.SyncDir(d.Path)
 }
 
 // Forward sends a member's pending resets to the leader, as soon as there is one or until ctx ends.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/doctor"
 	"banyan/failover"
+	"banyan/internal/doctor"
 	"banyan/model"
 )
 

@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/backup"
 	"banyan/failover"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"
+	"banyan/store/backup"
 )
 
 // Functions of /system.

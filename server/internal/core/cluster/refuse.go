@@ -13,10 +13,10 @@ import (
 	"sync"
 	"time"
 
+	"banyan/internal/rest"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/proto"
-	"banyan/rest"
 	"banyan/server/internal/core/config"
 
 	"connectrpc.com/connect"

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/fault"
-	"banyan/internal/keptlog"
+	"banyan/internal/fault"
+	"banyan/internal/logging/keptlog"
 	"banyan/internal/release"
 	"banyan/model"
 	"banyan/peering/dialing"

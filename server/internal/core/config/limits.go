@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"banyan/doctor"
-	"banyan/internal/memlimit"
+	"banyan/internal/doctor"
+	"banyan/internal/sys/memlimit"
 	"banyan/model"
 )
 

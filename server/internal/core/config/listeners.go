@@ -7,7 +7,7 @@ import (
 	"net/netip"
 	"syscall"
 
-	"banyan/doorstep"
+	"banyan/internal/net/connlimit"
 	"banyan/model"
 	"banyan/pki"
 )
@@ -64,7 +64,7 @@ var Doors = []Door{
 }
 
 // OpenDoors holds a node's open listeners, by name.
-type OpenDoors map[string]*doorstep.Listener
+type OpenDoors map[string]*connlimit.Listener
 
 // listenTCP is the default for Config.Listen.
 func listenTCP(address string) (net.Listener, error) { return net.Listen("tcp", address) }
@@ -111,9 +111,9 @@ func Listen(cfg *Config) (map[string]net.Listener, error) {
 
 // Guard puts the limits for unauthenticated connections in front of listeners.
 func (all OpenDoors) Guard(cfg *Config, listeners map[string]net.Listener) {
-	bench := doorstep.NewBench()
+	bench := connlimit.NewBench()
 	for name, l := range listeners {
-		limits := doorstep.Config{Bench: bench}
+		limits := connlimit.Config{Bench: bench}
 		switch name {
 		case DoorAPI, DoorHTTP:
 			limits.Most = cfg.Ceilings.Connections
@@ -126,7 +126,7 @@ func (all OpenDoors) Guard(cfg *Config, listeners map[string]net.Listener) {
 			// reason.
 			limits.Within = pki.HandshakeTimeout + pki.HandshakeTimeout/20
 		}
-		all[name] = doorstep.New(l, limits)
+		all[name] = connlimit.New(l, limits)
 		all[name].StrayProxyHeader = logStrayProxyHeader(cfg, name)
 	}
 }

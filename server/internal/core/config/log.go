@@ -1,7 +1,7 @@
 package config
 
 import (
-	"banyan/logging"
+	"banyan/internal/logging"
 
 	"github.com/hashicorp/go-hclog"
 )

@@ -4,7 +4,7 @@ import (
 	"net"
 	"time"
 
-	"banyan/doorstep"
+	"banyan/internal/net/connlimit"
 
 	"golang.org/x/time/rate"
 )
@@ -13,7 +13,7 @@ import (
 func withProxyProtocol(cfg *Config, name string, l net.Listener) net.Listener {
 	senders, _ := ParseProxies(cfg.Listeners.ProxyProtocol) // Validate has checked it
 	logs := &rate.Sometimes{Interval: time.Minute}
-	return doorstep.WithProxyProtocol(l, senders, func(sender net.Addr, err error) {
+	return connlimit.WithProxyProtocol(l, senders, func(sender net.Addr, err error) {
 		logs.Do(func() {
 			cfg.Logger.Warn("a connection was refused: its sender is in listeners.proxy_protocol, but it does not begin with the PROXY protocol",
 				"listener", name, "address", sender.String(), "error", err)
@@ -21,7 +21,7 @@ func withProxyProtocol(cfg *Config, name string, l net.Listener) net.Listener {
 	})
 }
 
-// logStrayProxyHeader returns the doorstep.Listener.StrayProxyHeader of a listener.
+// logStrayProxyHeader returns the connlimit.Listener.StrayProxyHeader of a listener.
 func logStrayProxyHeader(cfg *Config, name string) func(net.Addr) {
 	logs := &rate.Sometimes{Interval: time.Minute}
 	return func(sender net.Addr) {

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
-	"banyan/yamlfile"
 
 	"go.yaml.in/yaml/v4"
 )

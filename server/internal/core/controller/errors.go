@@ -1,7 +1,7 @@
 package controller
 
 import (
-	"banyan/internal/clip"
+	"banyan/internal/text/clip"
 	"banyan/model"
 	"banyan/pki"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/doctor"
+	"banyan/internal/doctor"
 	"banyan/model"
 	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/subjects"

@@ -6,7 +6,7 @@ package isolation
 
 import (
 	"banyan/access"
-	"banyan/egress"
+	"banyan/internal/net/egress"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"

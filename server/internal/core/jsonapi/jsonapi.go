@@ -20,8 +20,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/internal/httpclient"
 	"banyan/internal/invalid"
+	"banyan/internal/net/httpclient"
 	"banyan/server/internal/core/controller"
 )
 

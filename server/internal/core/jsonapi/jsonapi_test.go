@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/httpclient"
-	"banyan/internal/porttest"
+	"banyan/internal/net/httpclient"
+	"banyan/internal/testing/porttest"
 )
 
 func TestFailuresOfAWrite(t *testing.T) {

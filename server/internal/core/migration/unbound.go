@@ -1,8 +1,8 @@
 package migration
 
 import (
+	"banyan/internal/settingsfile"
 	"banyan/model"
-	"banyan/settings"
 )
 
 // Latest is the Revision of settings that are given now.
@@ -18,12 +18,12 @@ func Revision(schema *model.Schema) int {
 }
 
 // Since returns the changes to a kind's settings that were stored without a schema, at a Revision.
-func Since(revision int, kind string) (changes []settings.Migration) {
+func Since(revision int, kind string) (changes []settingsfile.Migration) {
 	for _, i := range stepsOf[kind] {
 		s := &steps[i]
 		retires := s.Drop && s.When == nil || s.MoveTo != ""
 		if i >= revision && (s.Universal || retires) {
-			changes = append(changes, settings.Migration{Setting: s.Setting, Pin: s.Pin, Needs: s.Needs, Drop: s.Drop, MoveTo: s.MoveTo})
+			changes = append(changes, settingsfile.Migration{Setting: s.Setting, Pin: s.Pin, Needs: s.Needs, Drop: s.Drop, MoveTo: s.MoveTo})
 		}
 	}
 	return changes

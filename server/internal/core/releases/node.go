@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/internal/formats"
+	"banyan/internal/release/formats"
 	"banyan/store"
 )
 

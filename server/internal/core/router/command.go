@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"banyan/access"
-	"banyan/internal/clip"
 	"banyan/internal/command"
+	"banyan/internal/text/clip"
 	"banyan/model"
 	"banyan/proto/modelv1"
 	"banyan/server/internal/core/audit"

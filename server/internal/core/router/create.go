@@ -6,13 +6,13 @@ import (
 	"slices"
 
 	"banyan/access"
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/runas"
 	"banyan/store"
 	"banyan/tree"
-	"banyan/yamlfile"
 )
 
 // create creates a context: at the owner of the mount if the path is at or below a mount point,

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"banyan/access"
-	"banyan/doctor"
+	"banyan/internal/doctor"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"banyan/internal/clip"
+	"banyan/internal/text/clip"
 	"banyan/model"
 )
 

@@ -4,13 +4,13 @@ import (
 	"strings"
 
 	"banyan/access"
-	"banyan/events/rules"
+	"banyan/internal/ruleevent"
 	"banyan/model"
 )
 
 // MayHaveSubject reports whether events with this name can be about something besides their context.
 func MayHaveSubject(name string) bool {
-	return strings.HasPrefix(name, EventPrefix) || rules.IsFinding(name) || name == bacnetNotification
+	return strings.HasPrefix(name, EventPrefix) || ruleevent.IsFinding(name) || name == bacnetNotification
 }
 
 // OfEvent returns what a reader must be allowed to view, to see an event of the context with this
@@ -20,7 +20,7 @@ func (x *Index) OfEvent(path model.Path, kind string, e *model.KeptEvent) access
 	switch {
 	case (kind == access.KindAlert || kind == "") && strings.HasPrefix(e.Name, EventPrefix):
 		entity = x.AlertOf(path, e)
-	case (kind == access.KindRule || kind == "") && rules.IsFinding(e.Name):
+	case (kind == access.KindRule || kind == "") && ruleevent.IsFinding(e.Name):
 		entity = x.finding(path, e)
 	case (kind == kindBACnet || kind == "") && e.Name == bacnetNotification:
 		entity.Subject = notification(path, e)
@@ -43,7 +43,7 @@ func (x *Index) finding(rule model.Path, e *model.KeptEvent) access.Entity {
 	if len(e.Fields) == 0 {
 		return access.EveryFinding(rule, root)
 	}
-	subject := &access.Subject{Kind: access.KindRule, Root: root, Named: allBelow(root, rules.PathsOf(&e.Event))}
+	subject := &access.Subject{Kind: access.KindRule, Root: root, Named: allBelow(root, ruleevent.PathsOf(&e.Event))}
 	return access.Entity{Path: rule, Kind: access.KindRule, Subject: subject}
 }
 

@@ -5,7 +5,7 @@ import (
 	"context"
 	"time"
 
-	"banyan/condition"
+	"banyan/internal/condition"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"

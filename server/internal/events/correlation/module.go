@@ -4,11 +4,11 @@ import (
 	"context"
 	"time"
 
-	"banyan/events/rules"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/events/eventrecorder"
+	"banyan/server/internal/events/rules"
 	"banyan/server/internal/events/search"
 	"banyan/tree"
 )

@@ -9,10 +9,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/events/processing"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/events/processing"
 	"banyan/tree"
 
 	"github.com/hashicorp/go-hclog"

@@ -4,10 +4,10 @@ import (
 	"context"
 	"strings"
 
-	"banyan/condition"
-	"banyan/events/processing"
+	"banyan/internal/condition"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/events/processing"
 )
 
 // FunctionTryProcessor is a dry run of a processor on stored events.

@@ -5,10 +5,10 @@ import (
 	"context"
 	"strings"
 
-	"banyan/events/processing"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/events/processing"
 	"banyan/server/internal/events/search"
 )
 

@@ -7,11 +7,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/condition"
-	"banyan/events/rules"
+	"banyan/internal/condition"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/events/eventrecorder"
+	"banyan/server/internal/events/rules"
 	"banyan/store"
 	"banyan/store/eventlog"
 	"banyan/tree"

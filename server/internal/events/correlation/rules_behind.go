@@ -7,11 +7,12 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/condition"
-	"banyan/events/rules"
+	"banyan/internal/condition"
+	"banyan/internal/ruleevent"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/events/eventrecorder"
+	"banyan/server/internal/events/rules"
 	"banyan/server/internal/events/search"
 	"banyan/store/eventlog"
 	"banyan/tree"
@@ -149,7 +150,7 @@ func (n *Correlation) loadFinding(ctx context.Context, in model.Log, rule model.
 func (n *Correlation) latestReport(ctx context.Context, in model.Log, finding *model.KeptEvent) (*model.KeptEvent, error) {
 	page, err := n.Logs.All[in].Kept.Read(ctx, eventlog.Query{
 		After: finding.Key, Least: finding.Severity, Newest: true, Limit: 1, Wanted: func(e *model.KeptEvent) bool {
-			if e.Name != rules.EventEnded || e.Context != finding.Context {
+			if e.Name != ruleevent.Ended || e.Context != finding.Context {
 				return false
 			}
 			return rules.Corrects(&e.Event, finding.Position) || e.First == finding.First && sameGroup(&e.Event, &finding.Event)

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 
-	"banyan/condition"
-	"banyan/events/rules"
+	"banyan/internal/condition"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/events/rules"
 )
 
 // FunctionTry is a dry run of a rule on stored events.

@@ -5,9 +5,10 @@ import (
 	"errors"
 	"slices"
 
-	"banyan/events/rules"
+	"banyan/internal/ruleevent"
 	"banyan/model"
 	"banyan/server/internal/events/eventrecorder"
+	"banyan/server/internal/events/rules"
 	"banyan/store/eventlog"
 )
 
@@ -30,7 +31,7 @@ func (r *RuleRunner) collectFindings() {
 		if r.stored.renumber(&f) {
 			r.Engine.Continue(r.stored.last)
 		}
-		if rule.rule.Unless != "" && f.Name == rules.EventIncident {
+		if rule.rule.Unless != "" && f.Name == ruleevent.Incident {
 			r.markProvisional(&f)
 		}
 		if err := f.Validate(); err != nil {

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/events/rules"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/events/rules"
 	"banyan/server/internal/events/search"
 	"banyan/tree"
 )

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"banyan/condition"
-	"banyan/events/rules"
+	"banyan/internal/condition"
 	"banyan/model"
 	"banyan/server/internal/events/eventrecorder"
+	"banyan/server/internal/events/rules"
 	"banyan/store/eventlog"
 )
 

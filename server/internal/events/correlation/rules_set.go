@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"reflect"
 
-	"banyan/events/rules"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/references"
+	"banyan/server/internal/events/rules"
 	"banyan/tree"
 )
 

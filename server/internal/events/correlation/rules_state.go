@@ -10,9 +10,9 @@ import (
 	"os"
 	"time"
 
-	"banyan/durable"
-	"banyan/events/rules"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
+	"banyan/server/internal/events/rules"
 )
 
 // restoreWithRetry restores the state of the node's previous run, retrying until the logs can be
@@ -107,7 +107,7 @@ func (r *RuleRunner) Save() {
 		raw := state.Bytes()
 		binary.BigEndian.PutUint64(raw[crc32.Size:], uint64(r.cursor))
 		binary.BigEndian.PutUint32(raw, crc32.ChecksumIEEE(raw[crc32.Size:]))
-		err = durable.Replace(r.File, raw, 0o600)
+		err = atomicfile.Replace(r.File, raw, 0o600)
 	}
 	if err != nil {
 		r.log.Warn("the state of rules cannot be saved", "error", err)

@@ -6,8 +6,8 @@ import (
 	"hash/fnv"
 	"time"
 
-	"banyan/events/rules"
 	"banyan/model"
+	"banyan/server/internal/events/rules"
 	"banyan/store/eventlog"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/internal/shipper"
+	"banyan/internal/text/shipper"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"banyan/internal/diskspace"
+	"banyan/internal/sys/diskspace"
 	"banyan/model"
 )
 

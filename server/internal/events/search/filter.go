@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"banyan/access"
-	"banyan/condition"
+	"banyan/internal/condition"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/controller"

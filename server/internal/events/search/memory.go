@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"banyan/internal/memlimit"
+	"banyan/internal/sys/memlimit"
 	"banyan/server/internal/events/eventrecorder"
 )
 

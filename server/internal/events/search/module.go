@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 
 	"banyan/access"
-	"banyan/internal/memguard"
+	"banyan/internal/sys/memguard"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"

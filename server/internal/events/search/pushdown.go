@@ -3,7 +3,7 @@ package search
 import (
 	"slices"
 
-	"banyan/condition"
+	"banyan/internal/condition"
 	"banyan/model"
 	"banyan/server/internal/core/router"
 	"banyan/store/eventlog"

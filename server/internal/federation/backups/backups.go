@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/backup"
-	"banyan/internal/sandbox"
+	"banyan/internal/sys/sandbox"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/store/backup"
 	"banyan/tree"
 
 	"github.com/hashicorp/go-hclog"

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"banyan/backup"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/store/backup"
 )
 
 const (

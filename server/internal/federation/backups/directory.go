@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 
 	"banyan/access"
-	"banyan/durable"
-	"banyan/internal/diskspace"
+	"banyan/internal/sys/atomicfile"
+	"banyan/internal/sys/diskspace"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 )
@@ -75,5 +75,5 @@ func (b *Backups) ensureDir(dir string) error {
 	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	return durable.SyncDir(b.Config.Dir)
+	return atomicfile.SyncDir(b.Config.Dir)
 }

@@ -11,10 +11,10 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"banyan/backup"
-	"banyan/internal/diskspace"
+	"banyan/internal/rest"
+	"banyan/internal/sys/diskspace"
 	"banyan/model"
-	"banyan/rest"
+	"banyan/store/backup"
 )
 
 // serveBackup serves GET /backup: it makes an encrypted backup and sends it. The headers have the

@@ -5,13 +5,13 @@ import (
 	"net/http"
 
 	"banyan/access"
-	"banyan/backup"
-	"banyan/internal/diskspace"
+	"banyan/internal/sys/diskspace"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/events/eventrecorder"
+	"banyan/store/backup"
 )
 
 // Config holds the module's dependencies.

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/backup"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/store/backup"
 )
 
 const (

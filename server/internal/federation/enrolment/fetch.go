@@ -7,14 +7,14 @@ import (
 	"path/filepath"
 	"time"
 
-	"banyan/backup"
-	"banyan/internal/diskspace"
+	"banyan/internal/sys/diskspace"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/peering/dialing"
 	"banyan/pki"
 	"banyan/server/internal/federation/backups"
 	"banyan/server/internal/federation/links"
+	"banyan/store/backup"
 
 	"github.com/hashicorp/go-hclog"
 )

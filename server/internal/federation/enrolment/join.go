@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/internal/tunnel"
+	"banyan/internal/net/tunnel"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/proto/linkv1"

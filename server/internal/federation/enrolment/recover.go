@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"banyan/backup"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/pki"
@@ -14,6 +13,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/federation/links"
 	"banyan/store"
+	"banyan/store/backup"
 	"banyan/tree"
 )
 

@@ -6,7 +6,7 @@ import (
 	"crypto/subtle"
 	"strings"
 
-	"banyan/fault"
+	"banyan/internal/fault"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/proto/linkv1"

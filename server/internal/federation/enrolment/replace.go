@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"banyan/access"
-	"banyan/internal/tunnel"
+	"banyan/internal/net/tunnel"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/pki"

@@ -10,12 +10,12 @@ import (
 
 	"banyan/access"
 	"banyan/internal/invalid"
+	"banyan/internal/settingsfile"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/migration"
 	"banyan/server/internal/core/runas"
 	"banyan/server/internal/federation/storedprofiles"
-	"banyan/settings"
 	"banyan/tree"
 )
 
@@ -123,7 +123,7 @@ type assignment struct {
 	// files are applied in this order: devices can be created only once their profiles exist.
 	files   []source
 	paths   map[model.Path]bool // of all files
-	named   settings.Names      // what its settings file sets; the profiles are not included
+	named   settingsfile.Names  // what its settings file sets; the profiles are not included
 	version string              // changes with anything that is to be applied
 }
 
@@ -154,14 +154,14 @@ func newAssignment(t controller.View, d *access.Decider, path model.Path, get fu
 	if a.author, err = runas.Parse(get(runas.SettingPrincipal).Text()); err != nil {
 		return nil, err
 	}
-	if a.secrets, err = settings.ReadSecrets(settingSecrets, []byte(secrets), noFiles); err != nil {
+	if a.secrets, err = settingsfile.ReadSecrets(settingSecrets, []byte(secrets), noFiles); err != nil {
 		return nil, err
 	}
 	if err := a.addProfiles(t, d, controller.SplitList(get(settingProfiles).Text())); err != nil {
 		return nil, err
 	}
 	if text := get(settingFile).Text(); text != "" {
-		file, err := settings.Read(settingFile, []byte(text), noFiles)
+		file, err := settingsfile.Read(settingFile, []byte(text), noFiles)
 		if err != nil {
 			return nil, err
 		}
@@ -221,8 +221,8 @@ func (a *assignment) addProfiles(t controller.View, d *access.Decider, names []s
 	if len(names) == 0 {
 		return nil
 	}
-	kind := &settings.Kind{Name: storedprofiles.Kind, Creatable: true, Settings: []settings.Setting{{Name: storedprofiles.SettingSource, Type: model.TypeString}}}
-	state := &settings.State{Contexts: map[model.Path]*settings.Context{}}
+	kind := &settingsfile.Kind{Name: storedprofiles.Kind, Creatable: true, Settings: []settingsfile.Setting{{Name: storedprofiles.SettingSource, Type: model.TypeString}}}
+	state := &settingsfile.State{Contexts: map[model.Path]*settingsfile.Context{}}
 	file := source{name: settingProfiles, shared: true}
 	for _, name := range names {
 		path, err := storedprofiles.Folder.Child(name)
@@ -232,10 +232,10 @@ func (a *assignment) addProfiles(t controller.View, d *access.Decider, names []s
 			return invalid.Setting(settingProfiles, "store it with banyan fleet assign --device-profile FILE", "there is no profile %.80q below %s", name, storedprofiles.Folder)
 		}
 		values := map[string]model.Value{storedprofiles.SettingSource: c.SettingNamed(storedprofiles.SettingSource)}
-		state.Contexts[path] = &settings.Context{Path: path, Kind: kind, Values: values}
+		state.Contexts[path] = &settingsfile.Context{Path: path, Kind: kind, Values: values}
 		file.paths = append(file.paths, path)
 	}
-	file.text = settings.Write(state, model.Root)
+	file.text = settingsfile.Write(state, model.Root)
 	a.files = append(a.files, file)
 	return nil
 }

@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	"banyan/internal/batchid"
+	"banyan/internal/settingsfile"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/federation/fleet/trial"
-	"banyan/settings"
 )
 
 // attempt is one background call that applies a plan at a site. Its results are valid once done is
@@ -18,7 +18,7 @@ type attempt struct {
 	done    chan struct{}
 	request [16]byte // the ID of its last batch, if that is on trial
 	created creations
-	named   settings.Names // what it may have set; see plan.named
+	named   settingsfile.Names // what it may have set; see plan.named
 	report  trial.Report
 	err     error
 }

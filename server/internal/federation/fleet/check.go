@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"banyan/internal/invalid"
+	"banyan/internal/settingsfile"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
-	"banyan/settings"
 )
 
 // dryRunTimeout limits how long storing an assignment waits for its sites.
@@ -29,11 +29,11 @@ func (f *Fleet) checkFile(t controller.View, a *assignment) error {
 		k := f.cfg.Kinds[c.Schema.Kind]
 		topLevel := path.Parent().IsRoot() && state.Kinds[c.Schema.Kind] != nil
 		if topLevel || k.Implied != nil && k.Implied(&c, "") {
-			state.Contexts[path] = &settings.Context{Path: path, Kind: state.Kinds[c.Schema.Kind]}
+			state.Contexts[path] = &settingsfile.Context{Path: path, Kind: state.Kinds[c.Schema.Kind]}
 		}
 	}
 
-	edits, err := a.plan(file, state, settings.Options{RenewSecrets: true, SkipWithoutKind: !a.resetOmitted})
+	edits, err := a.plan(file, state, settingsfile.Options{RenewSecrets: true, SkipWithoutKind: !a.resetOmitted})
 	if err != nil {
 		return err
 	}
@@ -49,7 +49,7 @@ func (f *Fleet) checkFile(t controller.View, a *assignment) error {
 	return f.checkNames(a)
 }
 
-func checkValues(declared *model.Schema, e *settings.Edit) error {
+func checkValues(declared *model.Schema, e *settingsfile.Edit) error {
 	for _, s := range e.Settings {
 		if declared.Settings[declared.SettingIndex(s.Name)].Local {
 			return invalid.Setting(settingFile, "take it out of the file", "%s:%s is a local setting, which only the site itself can change", e.Path, s.Name)
@@ -72,7 +72,7 @@ func (f *Fleet) checkNames(a *assignment) error {
 	}
 	for _, path := range slices.SortedFunc(maps.Keys(a.named), model.Path.Compare) {
 		for _, name := range a.named[path] {
-			if settings.IsSetting(name) && !known[name] {
+			if settingsfile.IsSetting(name) && !known[name] {
 				return invalid.Setting(settingFile, "check its spelling", "%s: no kind has a setting %.64q", path, name)
 			}
 		}

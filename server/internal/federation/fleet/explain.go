@@ -5,8 +5,8 @@ import (
 	"regexp"
 	"strings"
 
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
-	"banyan/yamlfile"
 )
 
 // Whatever an export hides appears not to exist, so a narrow export causes errors that seem to be

@@ -11,13 +11,13 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
+	"banyan/internal/settingsfile"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/runas"
-	"banyan/settings"
 	"banyan/tree"
 )
 
@@ -42,7 +42,7 @@ type Fleet struct {
 	resumptions chan resumption
 	// siteKinds returns the kinds that all plans share and none modifies. They are cached because
 	// each link that joins changes the rights, which causes every site to be planned again.
-	siteKinds func() map[string]*settings.Kind
+	siteKinds func() map[string]*settingsfile.Kind
 
 	mu       sync.Mutex                     // guards the fields below
 	reports  map[model.ContextID][]*outcome // the latest of each assignment; they are immutable
@@ -65,7 +65,7 @@ func New(cfg Config) *Fleet {
 		cfg: cfg, wake: make(chan struct{}, 1), describeNow: make(chan struct{}, 1), resumptions: make(chan resumption), forced: map[target]bool{},
 		dropped: map[model.ContextID]bool{},
 	}
-	f.siteKinds = sync.OnceValue(func() map[string]*settings.Kind { return f.kinds(notLocal) })
+	f.siteKinds = sync.OnceValue(func() map[string]*settingsfile.Kind { return f.kinds(notLocal) })
 	return f
 }
 

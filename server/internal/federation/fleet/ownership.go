@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 
+	"banyan/internal/settingsfile"
 	"banyan/model"
 	"banyan/server/internal/federation/fleet/packed"
-	"banyan/settings"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -21,17 +21,17 @@ const namedSpace = "fleet-named"
 // immutable, and its zero value resets none.
 type ownership struct {
 	created creations
-	earlier settings.Names   // what the versions that the site has received have set
-	others  []settings.Names // what other assignments set there
+	earlier settingsfile.Names   // what the versions that the site has received have set
+	others  []settingsfile.Names // what other assignments set there
 }
 
-// leaves returns the function for settings.Options.Leave. contexts are those of the site.
+// leaves returns the function for settingsfile.Options.Leave. contexts are those of the site.
 func (o *ownership) leaves(a *assignment, contexts map[model.Path]tree.Context) func(model.Path, string) bool {
 	return func(path model.Path, name string) bool {
 		switch {
 		case a.resetOmitted:
 			return false
-		case slices.ContainsFunc(o.others, func(other settings.Names) bool { return other.Has(path, name) }):
+		case slices.ContainsFunc(o.others, func(other settingsfile.Names) bool { return other.Has(path, name) }):
 			return true
 		}
 		return !o.hasCreated(path, contexts[path].ID) && !o.earlier.Has(path, name)
@@ -67,10 +67,10 @@ func (r *reconciler) ownershipOf(t target, others []*assignment) ownership {
 }
 
 func (r *reconciler) loadNamed(ctx context.Context) error {
-	r.named = map[string]settings.Names{}
+	r.named = map[string]settingsfile.Names{}
 	r.ownershipChanges = map[model.NodeID]int{}
 	return r.cfg.Store.Records(ctx, namedSpace, "", func(key string, value []byte) error {
-		var names settings.Names
+		var names settingsfile.Names
 		if packed.Decode(value, &names) == nil {
 			r.named[key] = names
 		}
@@ -79,7 +79,7 @@ func (r *reconciler) loadNamed(ctx context.Context) error {
 }
 
 // noteNamed replaces the record of what an assignment has set at a site.
-func (r *reconciler) noteNamed(t target, names settings.Names) {
+func (r *reconciler) noteNamed(t target, names settingsfile.Names) {
 	if maps.EqualFunc(r.named[t.key()], names, slices.Equal) {
 		return
 	}
@@ -98,8 +98,8 @@ func (r *reconciler) forgetNamed(key string) {
 }
 
 // namedInOthers returns what an assignment names in the contexts of a site that it did not create.
-func (a *assignment) namedInOthers(o *ownership, contexts map[model.Path]tree.Context) settings.Names {
-	names := settings.Names{}
+func (a *assignment) namedInOthers(o *ownership, contexts map[model.Path]tree.Context) settingsfile.Names {
+	names := settingsfile.Names{}
 	for path, c := range contexts {
 		if len(a.named[path]) > 0 && !o.hasCreated(path, c.ID) {
 			names[path] = a.named[path]

@@ -6,12 +6,12 @@ import (
 	"strings"
 
 	"banyan/access"
+	"banyan/internal/settingsfile"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/migration"
 	"banyan/server/internal/core/router"
-	"banyan/settings"
 	"banyan/tree"
 )
 
@@ -23,10 +23,10 @@ type plan struct {
 	batches [][]router.Edit // one for each file that differs
 	changes []change
 
-	ownership ownership      // what it was planned with
-	fileBatch int            // the index of the settings file's batch, or -1
-	named     settings.Names // what that batch sets in contexts that the assignment did not create
-	unchecked model.Path     // a device that it takes an expectation from, or the root
+	ownership ownership          // what it was planned with
+	fileBatch int                // the index of the settings file's batch, or -1
+	named     settingsfile.Names // what that batch sets in contexts that the assignment did not create
+	unchecked model.Path         // a device that it takes an expectation from, or the root
 
 	hasTakeovers  bool // the last batch holds takeovers; see planTakeovers
 	onlyTakeovers bool // no setting differs, so applying it undoes no change made at the site
@@ -57,19 +57,19 @@ func (p *plan) differences(d *access.Decider, who access.Principal) string {
 	return controller.Clip(out.String(), maxDifferences)
 }
 
-func kindOf(s *model.Schema, keep func(*model.Setting) bool) *settings.Kind {
-	kind := &settings.Kind{Name: s.Kind, Creatable: s.Kind != controller.KindLink && s.Kind != controller.KindToken}
+func kindOf(s *model.Schema, keep func(*model.Setting) bool) *settingsfile.Kind {
+	kind := &settingsfile.Kind{Name: s.Kind, Creatable: s.Kind != controller.KindLink && s.Kind != controller.KindToken}
 	for i := range s.Settings {
 		if d := &s.Settings[i]; keep(d) {
-			kind.Settings = append(kind.Settings, settings.Setting{Name: d.Name, Type: d.Type, Default: d.Default, Secret: d.Secret})
+			kind.Settings = append(kind.Settings, settingsfile.Setting{Name: d.Name, Type: d.Type, Default: d.Default, Secret: d.Secret})
 		}
 	}
 	return kind
 }
 
 // kinds describes the kinds of this node, with the settings that keep selects.
-func (f *Fleet) kinds(keep func(*model.Setting) bool) map[string]*settings.Kind {
-	all := map[string]*settings.Kind{}
+func (f *Fleet) kinds(keep func(*model.Setting) bool) map[string]*settingsfile.Kind {
+	all := map[string]*settingsfile.Kind{}
 	for name, k := range f.cfg.Kinds {
 		all[name] = kindOf(k.Schema, keep)
 		all[name].Creatable = all[name].Creatable && !k.Fixed
@@ -79,18 +79,18 @@ func (f *Fleet) kinds(keep func(*model.Setting) bool) map[string]*settings.Kind 
 
 // newState describes a node without contexts. A link carries only the kinds that are in use, so
 // this node's kinds substitute for the others. The site does the final validation.
-func newState(kinds map[string]*settings.Kind) *settings.State {
-	return &settings.State{Kinds: kinds, Contexts: map[model.Path]*settings.Context{}}
+func newState(kinds map[string]*settingsfile.Kind) *settingsfile.State {
+	return &settingsfile.State{Kinds: kinds, Contexts: map[model.Path]*settingsfile.Context{}}
 }
 
-func (a *assignment) plan(file *source, state *settings.State, options settings.Options) ([]*settings.Edit, error) {
-	read, err := settings.Read(file.name, file.text, noFiles) // a file is planned only once
+func (a *assignment) plan(file *source, state *settingsfile.State, options settingsfile.Options) ([]*settingsfile.Edit, error) {
+	read, err := settingsfile.Read(file.name, file.text, noFiles) // a file is planned only once
 	if err != nil {
 		return nil, err
 	}
 	options.WriteOnlySecrets = true
 	options.ForOtherNode = true
-	options.Migrations = func(kind string) []settings.Migration { return migration.Since(a.fileRevision, kind) }
+	options.Migrations = func(kind string) []settingsfile.Migration { return migration.Since(a.fileRevision, kind) }
 	options.Secret = func(name string) (string, bool) {
 		value, known := a.secrets[name]
 		return value, known
@@ -155,7 +155,7 @@ func (f *Fleet) planSite(a *assignment, s *site, contexts map[model.Path]tree.Co
 	relocated := func(v model.Value) model.Value { return router.Relocate(v, outward) }
 	p := &plan{ownership: owns, fileBatch: -1, named: a.namedInOthers(&owns, contexts)}
 	for i := range a.files {
-		edits, err := a.plan(&a.files[i], state, settings.Options{RenewSecrets: renewSecrets, Leave: owns.leaves(a, contexts)})
+		edits, err := a.plan(&a.files[i], state, settingsfile.Options{RenewSecrets: renewSecrets, Leave: owns.leaves(a, contexts)})
 		if err != nil {
 			return &plan{}, f.explainPlan(err)
 		}
@@ -164,7 +164,7 @@ func (f *Fleet) planSite(a *assignment, s *site, contexts map[model.Path]tree.Co
 			edit := router.Edit{Op: controller.OpCreate, Kind: e.Kind, Label: e.Label, Tags: e.Tags, Settings: router.RelocateAll(e.Settings, relocated), Expected: e.Expected}
 			edit.Path, _ = outward(e.Path)
 			shown := change{entity: access.Entity{Path: edit.Path, Kind: e.Kind}, text: fmt.Sprintf("@@ %s %s @@\n", e.Op, e.Path)}
-			if e.Op == settings.Change {
+			if e.Op == settingsfile.Change {
 				edit.Op = controller.OpSet
 				shown.entity.Kind = contexts[e.Path].Schema.Kind
 			}
@@ -174,7 +174,7 @@ func (f *Fleet) planSite(a *assignment, s *site, contexts map[model.Path]tree.Co
 			for _, argument := range e.Settings {
 				shown.settings = append(shown.settings, argument.Name)
 			}
-			if e.Op == settings.Change && f.dropsExpectation(shown.entity.Kind, e) {
+			if e.Op == settingsfile.Change && f.dropsExpectation(shown.entity.Kind, e) {
 				p.unchecked = e.Path
 			}
 			batch = append(batch, edit)
@@ -198,7 +198,7 @@ type expecting interface {
 }
 
 // dropsExpectation reports whether an edit makes a device check less than before.
-func (f *Fleet) dropsExpectation(kind string, e *settings.Edit) bool {
+func (f *Fleet) dropsExpectation(kind string, e *settingsfile.Edit) bool {
 	for _, d := range f.cfg.Drivers {
 		if checker, is := d.(expecting); is && d.Kind() == kind {
 			return slices.ContainsFunc(e.Settings, func(s model.Argument) bool {
@@ -211,11 +211,11 @@ func (f *Fleet) dropsExpectation(kind string, e *settings.Edit) bool {
 
 // describe converts a mirrored context for comparison with a settings file. If the file gives no
 // label, the current one stays. Secrets cannot be compared, and count as set.
-func (f *Fleet) describe(a *assignment, s *site, path model.Path, c *tree.Context) *settings.Context {
+func (f *Fleet) describe(a *assignment, s *site, path model.Path, c *tree.Context) *settingsfile.Context {
 	visible := func(d *model.Setting) bool {
 		return notLocal(d) && (d.Secret || f.sees(a.author.Principal, c, model.EntrySetting, d.Name))
 	}
-	out := &settings.Context{
+	out := &settingsfile.Context{
 		Path: path, Kind: kindOf(c.Schema, visible), Label: c.Label, Usual: c.Label, Tags: proto.TagsOf(c.Extra), Revision: c.Version,
 		Values: map[string]model.Value{}, Secrets: map[string]bool{},
 	}

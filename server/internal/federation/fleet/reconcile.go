@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"banyan/internal/backoff"
+	"banyan/internal/settingsfile"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
-	"banyan/settings"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -95,10 +95,10 @@ type reconciler struct {
 	applying  int
 	loaded    map[model.ContextID]loaded
 	progress  map[target]*progress
-	applied   map[string]string         // the records in recordSpace
-	created   map[string]creations      // by the key of the target
-	named     map[string]settings.Names // the records in namedSpace
-	unsaved   []store.Change            // changes to created and named that are not stored yet
+	applied   map[string]string             // the records in recordSpace
+	created   map[string]creations          // by the key of the target
+	named     map[string]settingsfile.Names // the records in namedSpace
+	unsaved   []store.Change                // changes to created and named that are not stored yet
 	published map[model.ContextID]string
 	stagings  map[string]*staging // by the ID of the assignment
 	// unstaged holds the last enabled state of each assignment that is not staged. If the next change

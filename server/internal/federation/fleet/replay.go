@@ -9,10 +9,10 @@ import (
 
 	"banyan/access"
 	"banyan/internal/invalid"
+	"banyan/internal/settingsfile"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/runas"
-	"banyan/settings"
 	"banyan/tree"
 )
 
@@ -141,7 +141,7 @@ func (f *Fleet) newReplay(at *tree.Context, given controller.Arguments, by acces
 	if len(text) == 0 {
 		return nil, invalid.Setting(settingFile, "give a settings file; device profiles are not replayed", "there is nothing to try")
 	}
-	file, err := settings.Read(settingFile, text, noFiles)
+	file, err := settingsfile.Read(settingFile, text, noFiles)
 	if err != nil {
 		return nil, err
 	}

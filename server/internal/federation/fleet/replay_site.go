@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"banyan/access"
+	"banyan/internal/settingsfile"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
-	"banyan/settings"
 	"banyan/tree"
 )
 
@@ -102,12 +102,12 @@ func (r *replay) changesAt(s *site) (*model.Table, error) {
 	for path, c := range contexts {
 		state.Contexts[path] = r.describe(r.assignment, s, path, &c)
 	}
-	file, err := settings.Read(settingFile, r.assignment.files[0].text, noFiles) // a file is planned only once
+	file, err := settingsfile.Read(settingFile, r.assignment.files[0].text, noFiles) // a file is planned only once
 	if err != nil {
 		return nil, err
 	}
 	owns := r.ownershipAt(target{r.assignment.id, s.Node})
-	planned, err := file.Plan(state, settings.Options{
+	planned, err := file.Plan(state, settingsfile.Options{
 		Leave:  owns.leaves(r.assignment, contexts),
 		Secret: func(string) (string, bool) { return "unused", true }, // neither kind has secrets
 	})

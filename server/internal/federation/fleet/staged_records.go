@@ -7,12 +7,12 @@ import (
 	"maps"
 	"time"
 
+	"banyan/internal/settingsfile"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/federation/fleet/packed"
 	"banyan/server/internal/federation/fleet/rollout"
 	"banyan/server/internal/federation/fleet/trial"
-	"banyan/settings"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -229,7 +229,7 @@ func (r *reconciler) withVersion(a *assignment, v *version) *assignment {
 	for _, file := range v.Files {
 		with.files = append(with.files, source{name: file.Name, text: []byte(file.Text), paths: file.Paths, shared: file.Shared})
 		if !file.Shared {
-			read, _ := settings.Read(file.Name, []byte(file.Text), noFiles) // planning reports its problems
+			read, _ := settingsfile.Read(file.Name, []byte(file.Text), noFiles) // planning reports its problems
 			with.named = read.Names()
 		}
 		for _, path := range file.Paths {

@@ -11,7 +11,7 @@ import (
 )
 
 // Enforcers returns a function that finds an assignment which would revert a change to a context of this
-// node's tree. names are as in settings.Names, and nil stands for the whole context.
+// node's tree. names are as in settingsfile.Names, and nil stands for the whole context.
 func (f *Fleet) Enforcers() func(path model.Path, names []string) (assignment model.Path, found bool) {
 	type enforcer struct {
 		assignment model.Path

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"banyan/access"
-	"banyan/condition"
-	"banyan/internal/tunnel"
+	"banyan/internal/condition"
+	"banyan/internal/net/tunnel"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"

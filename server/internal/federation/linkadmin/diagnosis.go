@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/doctor"
+	"banyan/internal/doctor"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/pki"

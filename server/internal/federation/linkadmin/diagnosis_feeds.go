@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/doctor"
+	"banyan/internal/doctor"
 	"banyan/peering"
 	"banyan/pki"
 	"banyan/server/internal/core/controller"

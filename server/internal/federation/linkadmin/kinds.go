@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"banyan/access"
-	"banyan/internal/tunnel"
+	"banyan/internal/net/tunnel"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"banyan/access"
-	"banyan/doctor"
+	"banyan/internal/doctor"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"banyan/access"
-	"banyan/follow"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/pki"
@@ -14,10 +13,11 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/subjects"
 	"banyan/tree"
+	"banyan/tree/subscription"
 )
 
 // exportsFor returns the exports of a provider's link, and adds their views to used.
-func (l *Links) exportsFor(link string, used map[uint64]*follow.View) []peering.Export {
+func (l *Links) exportsFor(link string, used map[uint64]*subscription.View) []peering.Export {
 	var exports []peering.Export
 	for _, c := range ExportsOf(l.Tree, link) {
 		view, _, err := l.Exported(&c)
@@ -32,7 +32,7 @@ func (l *Links) exportsFor(link string, used map[uint64]*follow.View) []peering.
 }
 
 // Exported returns an export's view and selection. Exports with equal content share a view.
-func (l *Links) Exported(at *tree.Context) (*follow.View, *access.Selection, error) {
+func (l *Links) Exported(at *tree.Context) (*subscription.View, *access.Selection, error) {
 	export, root, err := ReadExport(at.Path.Base(), at.SettingNamed)
 	if err != nil {
 		return nil, nil, err
@@ -44,7 +44,7 @@ func (l *Links) Exported(at *tree.Context) (*follow.View, *access.Selection, err
 	selected = selected.In(l.Config.Subjects)
 	// The key identifies the view to the peer, and is stable across restarts. It depends on this node's
 	// secret, because a plain hash would let a peer confirm a guess of the patterns.
-	view := follow.NewView(l.Tree, root, follow.KeyedExport(selected, l.Config.Sealer.Name(root.String()+"\n"+selected.Key())))
+	view := subscription.NewView(l.Tree, root, subscription.KeyedExport(selected, l.Config.Sealer.Name(root.String()+"\n"+selected.Key())))
 	if !selected.Shows(access.EverythingBelow(model.Root)) {
 		sight := subjects.Sight{Tree: l.Tree, Sees: selected.Shows}
 		view.Mask = func(at model.Address, v model.Value) model.Value { return sight.Setting(l.Config.Subjects, at, v) }

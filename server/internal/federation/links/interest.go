@@ -6,11 +6,11 @@ import (
 	"sync"
 	"time"
 
-	"banyan/follow"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"
+	"banyan/tree/subscription"
 )
 
 // Settings and variables for a mount's update rate and a link's heartbeats.
@@ -154,7 +154,7 @@ func (i *interests) apply(now time.Time) time.Duration {
 }
 
 // wantedOf combines a mount's own rate with the demand below it.
-func wantedOf(pace follow.Pace, demand *peering.Demand, mount model.Path) *peering.Demand {
+func wantedOf(pace subscription.Pace, demand *peering.Demand, mount model.Path) *peering.Demand {
 	wanted := peering.NewDemand(pace)
 	if !pace.Live() {
 		wanted.Raise(demand.Below(mount))
@@ -164,7 +164,7 @@ func wantedOf(pace follow.Pace, demand *peering.Demand, mount model.Path) *peeri
 
 // consumerDemand converts a consumer's rules to a demand on this node's tree, limited to the paths
 // in reach.
-func consumerDemand(root model.Path, rules []follow.InterestRule, reach []model.Path) *peering.Demand {
+func consumerDemand(root model.Path, rules []subscription.InterestRule, reach []model.Path) *peering.Demand {
 	return peering.DemandOf(rules).Under(root).Within(reach...)
 }
 
@@ -172,7 +172,7 @@ func consumerDemand(root model.Path, rules []follow.InterestRule, reach []model.
 // watch expires.
 func (i *interests) demand(now time.Time) (*peering.Demand, time.Duration) {
 	next := time.Hour
-	demand := peering.NewDemand(follow.Never)
+	demand := peering.NewDemand(subscription.Never)
 	i.mu.Lock()
 	for w := range i.Looks {
 		if left := w.Until.Sub(now); !w.Until.IsZero() {
@@ -183,10 +183,10 @@ func (i *interests) demand(now time.Time) (*peering.Demand, time.Duration) {
 			next = min(next, left)
 		}
 		for _, path := range w.At {
-			demand.RaiseAt(path, follow.Pace{})
+			demand.RaiseAt(path, subscription.Pace{})
 		}
 		for _, path := range w.Below {
-			demand.RaiseBelow(path, follow.Pace{})
+			demand.RaiseBelow(path, subscription.Pace{})
 		}
 	}
 	i.mu.Unlock()
@@ -197,7 +197,7 @@ func (i *interests) demand(now time.Time) (*peering.Demand, time.Duration) {
 }
 
 // reachOf returns the subtrees that a view covers. Its consumer cannot raise rates elsewhere.
-func (l *Links) reachOf(v *follow.View) []model.Path {
+func (l *Links) reachOf(v *subscription.View) []model.Path {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	if reach, known := l.reaches[v.ID]; known {
@@ -220,12 +220,12 @@ func reach(root model.Path, patterns []model.Pattern) (paths []model.Path) {
 }
 
 // paceOf returns a mount's configured update rate.
-func paceOf(mount *tree.Context) follow.Pace {
+func paceOf(mount *tree.Context) subscription.Pace {
 	interval, err := readInterval(mount.SettingNamed(SettingInterval).Text())
 	if err != nil || interval < 0 {
-		return follow.Pace{Interval: interval}
+		return subscription.Pace{Interval: interval}
 	}
-	return follow.Pace{Interval: interval, Deadband: mount.SettingNamed(settingDeadband).Float64()}
+	return subscription.Pace{Interval: interval, Deadband: mount.SettingNamed(settingDeadband).Float64()}
 }
 
 // readInterval parses the interval setting: 0 for live, negative for never.
@@ -234,7 +234,7 @@ func readInterval(text string) (time.Duration, error) {
 	case "", "0", intervalLive:
 		return 0, nil
 	case intervalNever:
-		return follow.Never.Interval, nil
+		return subscription.Never.Interval, nil
 	}
 	d, err := model.ParseDuration(text)
 	if err != nil || d < minInterval || d > maxInterval {
@@ -258,7 +258,7 @@ func writeInterval(d time.Duration) string {
 }
 
 // wantedText describes the update rates requested for a mount.
-func wantedText(rules []follow.InterestRule) string {
+func wantedText(rules []subscription.InterestRule) string {
 	if len(rules) == 0 {
 		return intervalLive
 	}

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"banyan/follow"
 	"banyan/model"
 	"banyan/peering"
+	"banyan/tree/subscription"
 )
 
 func TestPacesAreChecked(t *testing.T) {
@@ -28,16 +28,16 @@ func TestPacesAreChecked(t *testing.T) {
 // update rate that a link requests must combine its own setting, the local subscriptions, and the
 // request from the tier above.
 func TestInterestsAddUpOverTiers(t *testing.T) {
-	paces := []follow.Pace{{}, follow.Never, {Interval: time.Minute}, {Interval: time.Second, Deadband: 3}, {Deadband: 1}}
+	paces := []subscription.Pace{{}, subscription.Never, {Interval: time.Minute}, {Interval: time.Second, Deadband: 3}, {Deadband: 1}}
 	leaves := []string{"", "/a", "/a/x", "/a/y", "/b", "/b/x"}
 	mount := model.MustPath("/m")
 	for seed := range uint64(1000) {
 		r := rand.New(rand.NewPCG(seed, 9))
-		asked, means := []*peering.Demand{nil}, make(map[string]follow.Pace) // the newest is what the tier above asks
+		asked, means := []*peering.Demand{nil}, make(map[string]subscription.Pace) // the newest is what the tier above asks
 		for tier := range 3 {
 			base := paces[r.IntN(len(paces))]
 			here := strings.Repeat("/m", 3-tier) // where the lowest tier's tree is mounted
-			demand, looked := peering.NewDemand(follow.Never), make(map[string]follow.Pace)
+			demand, looked := peering.NewDemand(subscription.Never), make(map[string]subscription.Pace)
 			for _, leaf := range leaves {
 				looked[leaf] = base
 			}
@@ -86,7 +86,7 @@ func TestInterestEndsAtTheExport(t *testing.T) {
 		}
 	}
 	asked := demand.Below(model.MustPath("/secret")).Rules()
-	if len(asked) != 1 || asked[0].Pace != follow.Never || asked[0].Pattern.String() != "/**" {
+	if len(asked) != 1 || asked[0].Pace != subscription.Never || asked[0].Pattern.String() != "/**" {
 		t.Errorf("another mount is asked for %v", asked)
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/follow"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/pki"
@@ -20,6 +19,7 @@ import (
 	"banyan/server/internal/core/router"
 	"banyan/store"
 	"banyan/tree"
+	"banyan/tree/subscription"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -74,7 +74,7 @@ type Links struct {
 	below       map[string][]model.Path          // mounts by their link
 	mounted     map[string][]access.Mount        // their mount points; replaced, never changed
 	PinnedRoots map[model.NodeID][]*x509.Certificate
-	views       map[uint64]*follow.View
+	views       map[uint64]*subscription.View
 
 	Permits map[string]peering.Permitted // consumers' enrolment policies received since the start, by link and export
 
@@ -108,7 +108,7 @@ func (l *Links) Reconcile(ctx context.Context) {
 	}
 	roots := make(map[model.NodeID][]*x509.Certificate)
 	used := make(map[model.ContextID]bool)
-	views := make(map[uint64]*follow.View)
+	views := make(map[uint64]*subscription.View)
 	l.pinning.Lock() // otherwise the root CAs read here could overwrite one that is pinned meanwhile
 	head := l.Tree.ChangeHead()
 	rows := controller.DirectlyBelow(l.Tree, controller.LinksPath)

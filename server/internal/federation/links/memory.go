@@ -1,8 +1,8 @@
 package links
 
 import (
-	"banyan/doctor"
-	"banyan/internal/memlimit"
+	"banyan/internal/doctor"
+	"banyan/internal/sys/memlimit"
 	"banyan/model"
 )
 

@@ -5,8 +5,7 @@ import (
 	"crypto/x509"
 	"time"
 
-	"banyan/doorstep"
-	"banyan/follow"
+	"banyan/internal/net/connlimit"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/pki"
@@ -18,6 +17,7 @@ import (
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/runas"
 	"banyan/tree"
+	"banyan/tree/subscription"
 )
 
 // Config holds the dependencies of Links.
@@ -25,7 +25,7 @@ type Config struct {
 	controller.Env
 	Options   *config.Config
 	Doors     config.OpenDoors
-	Frames    *doorstep.Frames
+	Frames    *connlimit.Frames
 	Authority *pki.Authority
 	Sealer    *pki.Sealer
 	Audit     *audit.Log
@@ -70,7 +70,7 @@ func New(cfg Config) (*Links, error) {
 		Purged:     make(chan struct{}, 1),
 		loadedRows: make(map[model.ContextID][]peering.Row), Running: make(map[model.ContextID]*Mount), Permits: make(map[string]peering.Permitted),
 		points:      make(map[model.Path]router.MountPoint),
-		PinnedRoots: make(map[model.NodeID][]*x509.Certificate), views: make(map[uint64]*follow.View), reaches: make(map[uint64][]model.Path),
+		PinnedRoots: make(map[model.NodeID][]*x509.Certificate), views: make(map[uint64]*subscription.View), reaches: make(map[uint64][]model.Path),
 		Readmitted: make(map[string]time.Time),
 	}
 	l.renewals = &renewals{links: l, byLink: map[string]*renewal{}}

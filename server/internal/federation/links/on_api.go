@@ -4,7 +4,7 @@ import (
 	"context"
 	"net"
 
-	"banyan/doorstep"
+	"banyan/internal/net/connlimit"
 	"banyan/model"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"
@@ -48,6 +48,6 @@ func (l *Links) Listening() []model.Argument {
 
 // AcceptFromAPI handles a connection that is tunnelled through outer like one at the links
 // listener: it gets that listener's limits, and the same authentication.
-func (l *Links) AcceptFromAPI(ctx context.Context, conn net.Conn, outer *doorstep.Conn, transport string) {
+func (l *Links) AcceptFromAPI(ctx context.Context, conn net.Conn, outer *connlimit.Conn, transport string) {
 	l.Hub.Accept(ctx, l.Config.Doors[config.DoorLinks].Adopt(conn, outer), transport)
 }

@@ -4,11 +4,11 @@ import (
 	"slices"
 
 	"banyan/access"
-	"banyan/follow"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"
+	"banyan/tree/subscription"
 )
 
 const (
@@ -45,7 +45,7 @@ type preview struct {
 	links     *Links
 	by        access.Principal // the caller
 	decider   *access.Decider
-	view      *follow.View
+	view      *subscription.View
 	selection *access.Selection
 	peer      model.NodeID
 	peerName  string

@@ -11,7 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"banyan/backup"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/pki"
@@ -19,6 +18,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/federation/backups"
 	"banyan/server/internal/federation/links"
+	"banyan/store/backup"
 	"banyan/tree"
 
 	"github.com/hashicorp/go-hclog"

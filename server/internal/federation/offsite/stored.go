@@ -4,12 +4,12 @@ import (
 	"path/filepath"
 	"sync"
 
-	"banyan/backup"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/pki"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/federation/links"
+	"banyan/store/backup"
 	"banyan/tree"
 )
 

@@ -3,8 +3,8 @@ package replication
 import (
 	"slices"
 
-	"banyan/events/rules"
 	"banyan/model"
+	"banyan/server/internal/events/rules"
 )
 
 // Absent names the links over which copied events may be missing: a node behind the link is

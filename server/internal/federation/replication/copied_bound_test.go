@@ -3,7 +3,7 @@ package replication
 import (
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"

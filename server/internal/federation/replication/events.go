@@ -10,9 +10,8 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/condition"
 	"banyan/devices"
-	"banyan/follow"
+	"banyan/internal/condition"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
@@ -23,6 +22,7 @@ import (
 	"banyan/server/internal/federation/links"
 	"banyan/store/eventlog"
 	"banyan/tree"
+	"banyan/tree/subscription"
 )
 
 const (
@@ -51,7 +51,7 @@ type eventExports struct {
 // EventExport is an export's state for serving events.
 type EventExport struct {
 	version  model.Version
-	view     *follow.View
+	view     *subscription.View
 	selected *access.Selection
 
 	Owners search.Owners

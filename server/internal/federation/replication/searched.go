@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/condition"
+	"banyan/internal/condition"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"

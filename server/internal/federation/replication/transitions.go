@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"banyan/condition"
+	"banyan/internal/condition"
 	"banyan/model"
 	"banyan/proto/linkv1"
 	"banyan/server/internal/core/controller"

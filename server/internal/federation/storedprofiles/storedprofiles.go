@@ -6,8 +6,8 @@ package storedprofiles
 import (
 	"context"
 
+	"banyan/devices/profiles"
 	"banyan/model"
-	"banyan/profiles"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"
 )

@@ -8,8 +8,8 @@ import (
 
 	"banyan/access"
 	"banyan/internal/backoff"
-	"banyan/internal/formats"
 	"banyan/internal/release"
+	"banyan/internal/release/formats"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/server/internal/core/controller"

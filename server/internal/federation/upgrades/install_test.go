@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"banyan/access"
-	"banyan/internal/formats"
 	"banyan/internal/release"
+	"banyan/internal/release/formats"
 	"banyan/internal/release/releasetest"
 	"banyan/model"
 	"banyan/server/internal/core/controller"

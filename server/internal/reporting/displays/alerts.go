@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"banyan/access"
+	"banyan/internal/rest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
-	"banyan/rest"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/rest"
 	"banyan/model"
-	"banyan/rest"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/references"

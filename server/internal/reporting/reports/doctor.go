@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"banyan/access"
-	"banyan/doctor"
+	"banyan/internal/doctor"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"banyan/rest"
+	"banyan/internal/rest"
 )
 
 // The REST API refuses a parameter that its document lacks.
@@ -24,7 +24,7 @@ func TestEverySettingIsInTheOpenAPIDocument(t *testing.T) {
 	for name, schema := range schemas {
 		for _, s := range schema.Settings[:len(schema.Settings)-len(delivery)] {
 			if !slices.Contains(described.Paths["/report"]["get"].Parameters, parameter{s.Name}) {
-				t.Errorf("add %s of the type %s to rest/report.go", s.Name, name)
+				t.Errorf("add %s of the type %s to internal/rest/report.go", s.Name, name)
 			}
 		}
 	}

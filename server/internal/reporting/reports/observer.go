@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"banyan/condition"
+	"banyan/internal/condition"
 	"banyan/internal/invalid"
 	"banyan/model"
 	"banyan/server/internal/reporting/reports/tally"

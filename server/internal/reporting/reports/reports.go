@@ -12,7 +12,7 @@ import (
 
 	"banyan/access"
 	"banyan/internal/invalid"
-	"banyan/internal/memguard"
+	"banyan/internal/sys/memguard"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/alerting/notify"

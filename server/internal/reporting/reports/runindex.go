@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"banyan/internal/diskspace"
+	"banyan/internal/sys/diskspace"
 	"banyan/model"
 	"banyan/server/internal/core/isolation"
 	"banyan/store"

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/condition"
+	"banyan/internal/condition"
 	"banyan/internal/invalid"
 	"banyan/internal/schedule"
 	"banyan/model"

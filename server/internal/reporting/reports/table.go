@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"banyan/condition"
 	"banyan/devices"
+	"banyan/internal/condition"
 	"banyan/model"
 	"banyan/server/internal/core/tags"
 	"banyan/server/internal/reporting/reports/document"

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/doctor"
 	"banyan/internal/backoff"
+	"banyan/internal/doctor"
 	"banyan/pki"
 	"banyan/server/internal/core/config"
 	"banyan/server/internal/core/controller"

@@ -18,7 +18,7 @@ import (
 
 	rfc8555 "golang.org/x/crypto/acme"
 
-	"banyan/internal/httpclient"
+	"banyan/internal/net/httpclient"
 )
 
 const orderTimeout = 5 * time.Minute

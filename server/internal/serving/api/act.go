@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/tree"
-	"banyan/yamlfile"
 
 	"google.golang.org/protobuf/types/known/structpb"
 )

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"strconv"
 
-	"banyan/doorstep"
+	"banyan/internal/net/connlimit"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 )
@@ -19,11 +19,11 @@ type closingKey struct{}
 
 // withConn stores a connection's limiter state in the context of its requests.
 func withConn(ctx context.Context, conn net.Conn) context.Context {
-	return context.WithValue(ctx, connKey{}, doorstep.ConnOf(conn))
+	return context.WithValue(ctx, connKey{}, connlimit.ConnOf(conn))
 }
 
-func connOf(ctx context.Context) *doorstep.Conn {
-	c, _ := ctx.Value(connKey{}).(*doorstep.Conn)
+func connOf(ctx context.Context) *connlimit.Conn {
+	c, _ := ctx.Value(connKey{}).(*connlimit.Conn)
 	return c
 }
 
@@ -33,13 +33,13 @@ func connOf(ctx context.Context) *doorstep.Conn {
 func (a *API) withClient(next http.Handler) http.Handler {
 	wrapped := a.withModuleMiddleware(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if c := connOf(r.Context()); c != nil && !c.Inside() && r.ProtoMajor == 1 { // HTTP/2 may carry many clients
-			c.CountAs(doorstep.SourceOf(r.RemoteAddr))
+			c.CountAs(connlimit.SourceOf(r.RemoteAddr))
 		}
 		next.ServeHTTP(w, r)
 	}))
 
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if c := connOf(r.Context()); c != nil && doorstep.IsProxied(c.RemoteAddr()) {
+		if c := connOf(r.Context()); c != nil && connlimit.IsProxied(c.RemoteAddr()) {
 			r.Header.Del("X-Forwarded-For") // the client itself may have written it
 		}
 		wrapped.ServeHTTP(w, r)
@@ -76,7 +76,7 @@ func holdForDirectory(next http.Handler) http.Handler {
 			release := c.Hold()
 			return func() {
 				release()
-				if c.Left() < doorstep.Within/2 {
+				if c.Left() < connlimit.Within/2 {
 					w.Header().Set("Connection", "close")
 				}
 			}
@@ -92,7 +92,7 @@ func closeUnauthenticated(next http.Handler) http.Handler {
 		c := connOf(r.Context())
 		unauthenticated := c != nil && !c.Inside()
 		largeBody := r.ContentLength < 0 || r.ContentLength > StrangersBody/2
-		if unauthenticated && c.Left() < doorstep.Within/2 {
+		if unauthenticated && c.Left() < connlimit.Within/2 {
 			w.Header().Set("Connection", "close")
 		} else if unauthenticated && r.ProtoMajor == 1 && largeBody {
 			// Unless the connection ends, net/http reads the body before it sends a refusal, and an unauthenticated

@@ -6,11 +6,11 @@ import (
 	"sync/atomic"
 
 	"banyan/access"
+	"banyan/internal/rest"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/proto"
 	"banyan/proto/apiv1/apiv1connect"
-	"banyan/rest"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/limitedgzip"
 	"banyan/server/internal/core/router"

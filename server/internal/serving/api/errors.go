@@ -6,9 +6,9 @@ import (
 	"math"
 	"strconv"
 
+	"banyan/internal/rest"
 	"banyan/model"
 	"banyan/proto"
-	"banyan/rest"
 	"banyan/server/internal/core/auth"
 
 	"connectrpc.com/connect"

@@ -5,12 +5,12 @@ import (
 	"strings"
 	"time"
 
-	"banyan/follow"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/apiv1"
 	"banyan/proto/modelv1"
 	"banyan/server/internal/core/auth"
+	"banyan/tree/subscription"
 
 	"connectrpc.com/connect"
 	protobuf "google.golang.org/protobuf/proto"
@@ -48,7 +48,7 @@ func (a *API) Follow(ctx context.Context, q *apiv1.FollowRequest, to *connect.Se
 	}
 	defer a.Follows.release(view)
 	defer a.node.Peers.Look(nil, []model.Path{path})()
-	s := &followStream{api: a, caller: caller, view: view, follower: view.NewFollower(follow.Start{}), to: to, json: speaksJSON(ctx)}
+	s := &followStream{api: a, caller: caller, view: view, follower: view.NewFollower(subscription.Start{}), to: to, json: speaksJSON(ctx)}
 	defer s.follower.Close()
 	return s.run(ctx)
 }
@@ -64,7 +64,7 @@ type followStream struct {
 	api      *API
 	caller   auth.Caller
 	view     *followedView
-	follower *follow.Follower
+	follower *subscription.Follower
 	to       *connect.ServerStream[apiv1.FollowResponse]
 	json     bool
 
@@ -76,7 +76,7 @@ type followStream struct {
 
 // waitingStaleness is staleness that must not be sent before the given change and sample positions.
 type waitingStaleness struct {
-	stale            []follow.Stale
+	stale            []subscription.Stale
 	changes, samples uint64
 }
 
@@ -162,7 +162,7 @@ func (s *followStream) step() (progressed bool, err error) {
 	return more, nil
 }
 
-func (s *followStream) sendSamples(b *follow.Batch) error {
+func (s *followStream) sendSamples(b *subscription.Batch) error {
 	s.raw = proto.AppendFollowSamples(s.raw[:0], b.Encoded, uint64(b.Conflated))
 	if s.json {
 		var message apiv1.FollowResponse
@@ -180,7 +180,7 @@ func (s *followStream) send(message *apiv1.FollowResponse) error { return s.to.S
 
 // sendDefinitions sends definitions with their keys. It acknowledges them at once, because the stream is
 // ordered.
-func (s *followStream) sendDefinitions(changes *follow.Changes) error {
+func (s *followStream) sendDefinitions(changes *subscription.Changes) error {
 	keys := s.view.Keys(changes.Entries)
 	d := &apiv1.Definitions{}
 	variables := 0
@@ -218,7 +218,7 @@ func (s *followStream) sendDefinitions(changes *follow.Changes) error {
 	return nil
 }
 
-func (s *followStream) sendStaleness(stale []follow.Stale) error {
+func (s *followStream) sendStaleness(stale []subscription.Stale) error {
 	message := &apiv1.Staleness{}
 	for _, o := range stale {
 		if s.view.path.Contains(o.Path) || o.Path.Contains(s.view.path) {

@@ -5,12 +5,12 @@ import (
 	"sync"
 
 	"banyan/access"
-	"banyan/follow"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/subjects"
 	"banyan/tree"
+	"banyan/tree/subscription"
 )
 
 // maxViews limits the views, each of which takes memory for every context in the tree.
@@ -26,7 +26,7 @@ type viewCache struct {
 
 // followedView is a view with subscribers.
 type followedView struct {
-	*follow.View
+	*subscription.View
 	key   string
 	path  model.Path
 	users int
@@ -59,7 +59,7 @@ func (f *viewCache) acquire(p *auth.Policies, who access.Principal, path model.P
 		f.Views = map[string]*followedView{}
 	}
 	selection := userSelection{key, path, policy, who.Scope, p.Subjects}
-	v := &followedView{View: follow.NewView(f.tree, model.Root, selection), key: key, path: path, users: 1}
+	v := &followedView{View: subscription.NewView(f.tree, model.Root, selection), key: key, path: path, users: 1}
 	if !selection.sees(access.EverythingBelow(model.Root)) {
 		sight := subjects.Sight{Tree: f.tree, Sees: selection.sees}
 		v.Mask = func(at model.Address, value model.Value) model.Value { return sight.Setting(p.Subjects, at, value) }
@@ -129,8 +129,8 @@ type userSelection struct {
 }
 
 var (
-	_ follow.Naming      = userSelection{}
-	_ follow.Summarizing = userSelection{}
+	_ subscription.Naming      = userSelection{}
+	_ subscription.Summarizing = userSelection{}
 )
 
 // Key identifies the selection.

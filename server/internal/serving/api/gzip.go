@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"banyan/access"
-	"banyan/events/ingest"
+	"banyan/server/internal/events/ingest"
 
 	"github.com/klauspost/compress/gzhttp"
 )

@@ -7,14 +7,14 @@ import (
 	"net/http"
 
 	"banyan/access"
-	"banyan/events/ingest"
+	"banyan/internal/rest"
 	"banyan/model"
-	"banyan/rest"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/senders"
 	"banyan/server/internal/events/correlation"
 	"banyan/server/internal/events/eventrecorder"
+	"banyan/server/internal/events/ingest"
 	"banyan/server/internal/serving/api/dedup"
 	"banyan/tree"
 )

@@ -7,9 +7,9 @@ import (
 	"net/http"
 	"strings"
 
-	"banyan/events/ingest"
-	"banyan/internal/memguard"
-	"banyan/internal/memlimit"
+	"banyan/internal/sys/memguard"
+	"banyan/internal/sys/memlimit"
+	"banyan/server/internal/events/ingest"
 
 	"golang.org/x/sync/semaphore"
 )

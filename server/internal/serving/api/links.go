@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"slices"
 
-	"banyan/doorstep"
+	"banyan/internal/net/connlimit"
 	"banyan/peering"
 	"banyan/server/internal/core/config"
 )
@@ -16,13 +16,13 @@ import (
 type Links interface {
 	AcceptsOnAPI() bool
 	// AcceptFromAPI takes over conn, which outer carries.
-	AcceptFromAPI(ctx context.Context, conn net.Conn, outer *doorstep.Conn, transport string)
+	AcceptFromAPI(ctx context.Context, conn net.Conn, outer *connlimit.Conn, transport string)
 }
 
 // divertLinks hands over each connection whose ClientHello asks for a link.
-func (a *API) divertLinks(ctx context.Context) doorstep.Divert {
+func (a *API) divertLinks(ctx context.Context) connlimit.Divert {
 	isLink := func(protocol string) bool { return slices.Contains(config.LinkProtocols, protocol) }
-	return func(conn *doorstep.Conn, protocols []string) bool {
+	return func(conn *connlimit.Conn, protocols []string) bool {
 		if !slices.ContainsFunc(protocols, isLink) || !a.node.Links.AcceptsOnAPI() {
 			return false
 		}

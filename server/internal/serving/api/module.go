@@ -6,11 +6,11 @@ import (
 	"net/http"
 	"time"
 
-	"banyan/doorstep"
+	"banyan/internal/net/connlimit"
+	"banyan/internal/rest"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/pki"
-	"banyan/rest"
 	"banyan/server/internal/alerting/status"
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/auth"
@@ -29,7 +29,7 @@ type Config struct {
 	controller.Env
 	Options   *config.Config
 	Doors     config.OpenDoors
-	Frames    *doorstep.Frames
+	Frames    *connlimit.Frames
 	Authority *pki.Authority
 	Health    Health
 	// AdjustTLS may change the listener's TLS configuration before it is used.

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"math"
 
-	"banyan/internal/validtext"
+	"banyan/internal/text/validtext"
 	"banyan/model"
 	"banyan/proto/apiv1"
 

@@ -6,8 +6,8 @@ import (
 	"sync"
 
 	"banyan/access"
+	"banyan/internal/rest"
 	"banyan/proto/apiv1"
-	"banyan/rest"
 )
 
 // restHandler serves the REST API through the gRPC handlers. It is built for the first request,

@@ -6,14 +6,14 @@ import (
 	"strings"
 
 	"banyan/access"
-	"banyan/events/ingest"
+	"banyan/internal/rest"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/proto/apiv1/apiv1connect"
-	"banyan/rest"
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/events/ingest"
 	"banyan/store"
 )
 

@@ -3,9 +3,9 @@ package api
 import (
 	"context"
 
+	"banyan/internal/rest"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/rest"
 	"banyan/server/internal/core/auth"
 	"banyan/tree"
 

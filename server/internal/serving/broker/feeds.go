@@ -9,9 +9,9 @@ import (
 	"sync"
 
 	"banyan/access"
+	"banyan/internal/rest"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/rest"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/serving/broker/engine"
 )

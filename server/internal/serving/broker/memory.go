@@ -1,6 +1,6 @@
 package broker
 
-import "banyan/internal/memlimit"
+import "banyan/internal/sys/memlimit"
 
 const (
 	// idleNodeBytes is about what a node with few devices needs, with the pages of its program.

@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"banyan/internal/rest"
 	"banyan/model"
-	"banyan/rest"
 
 	"github.com/hashicorp/go-hclog"
 )

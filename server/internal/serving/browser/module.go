@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/rest"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/rest"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 
+	"banyan/internal/text/sheet"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/router"
-	"banyan/yamlfile/sheet"
 )
 
 // Limits of a spreadsheet. Its rows become one batch, and its text one response; a workbook is

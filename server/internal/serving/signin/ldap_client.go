@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/egress"
-	"banyan/internal/httpclient"
+	"banyan/internal/net/egress"
+	"banyan/internal/net/httpclient"
 	"banyan/tree"
 
 	"github.com/go-ldap/ldap/v3"

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/internal/httpclient"
+	"banyan/internal/net/httpclient"
 	"banyan/model"
 	"banyan/tree"
 

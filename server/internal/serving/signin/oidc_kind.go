@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/internal/capool"
 	"banyan/internal/invalid"
+	"banyan/internal/net/capool"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"

@@ -11,7 +11,7 @@ import (
 	"banyan/access"
 	"banyan/internal/backoff"
 	"banyan/internal/idmap"
-	"banyan/internal/memlimit"
+	"banyan/internal/sys/memlimit"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"

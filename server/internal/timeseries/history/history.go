@@ -13,9 +13,9 @@ import (
 	"sync/atomic"
 
 	"banyan/access"
-	"banyan/doctor"
-	"banyan/internal/memguard"
-	"banyan/internal/memlimit"
+	"banyan/internal/doctor"
+	"banyan/internal/sys/memguard"
+	"banyan/internal/sys/memlimit"
 	"banyan/model"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/core/audit"

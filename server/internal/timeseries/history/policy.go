@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"banyan/internal/memlimit"
+	"banyan/internal/sys/memlimit"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/timeseries/history/archive"

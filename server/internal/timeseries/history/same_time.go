@@ -2,7 +2,7 @@ package history
 
 import (
 	"banyan/access"
-	"banyan/doctor"
+	"banyan/internal/doctor"
 )
 
 // The setting that says whether another value for the time of a stored reading is a correction.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/doctor"
+	"banyan/internal/doctor"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/timeseries/history/archive"

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/seedtest"
 
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/promql"

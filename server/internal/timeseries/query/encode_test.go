@@ -9,7 +9,7 @@ import (
 	"time"
 	"weak"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 
 	"github.com/prometheus/prometheus/model/histogram"
 	"github.com/prometheus/prometheus/model/labels"

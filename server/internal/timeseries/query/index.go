@@ -7,9 +7,9 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/timeseries/buckets"
+	"banyan/server/internal/timeseries/droppedseries"
 	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/history/archive"
-	"banyan/server/internal/timeseries/leftout"
 	"banyan/tree"
 )
 
@@ -24,7 +24,7 @@ type index struct {
 	schemas      map[string][]*model.Schema             // by the names of their numeric variables, and of their metrics
 	owning       map[*model.Schema]bool                 // the schemas with a series that may have an own label named like a built-in one
 	postings     map[*model.Schema]map[string]*postings // by the names of the labels that queries have asked for
-	leftOut      map[model.Path][]leftout.Period        // by the context that stores them
+	leftOut      map[model.Path][]droppedseries.Period  // by the context that stores them
 	native       map[*model.Schema]bool                 // the schemas with a series that is a bucket of a native histogram
 	postingCount int                                    // the number of entries in all postings
 	change       uint64                                 // the tree's change number up to which the index is complete
@@ -72,7 +72,7 @@ func (x *index) candidates(t *tree.Tree, s *selector) (found []model.Path) {
 }
 
 // leftOutPeriods returns when series were left out. The caller must not change the lists.
-func (x *index) leftOutPeriods(t *tree.Tree) map[model.Path][]leftout.Period {
+func (x *index) leftOutPeriods(t *tree.Tree) map[model.Path][]droppedseries.Period {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.update(t)
@@ -92,7 +92,7 @@ func (x *index) update(t *tree.Tree) {
 	x.schemas = map[string][]*model.Schema{}
 	x.native = map[*model.Schema]bool{}
 	x.owning = map[*model.Schema]bool{}
-	x.leftOut = map[model.Path][]leftout.Period{}
+	x.leftOut = map[model.Path][]droppedseries.Period{}
 	x.change = t.ChangeHead()
 	x.size = 0
 	x.changes = 0
@@ -133,8 +133,8 @@ func (x *index) add(c *tree.Context) {
 	if paths != nil {
 		paths[c.Path] = struct{}{}
 	}
-	if c.Schema.Kind == leftout.Kind {
-		x.leftOut[c.Path] = leftout.Periods(c)
+	if c.Schema.Kind == droppedseries.Kind {
+		x.leftOut[c.Path] = droppedseries.Periods(c)
 	}
 	if c.Schema.Kind == archive.KindReceived && history.MayHaveLabel(c, []string{buckets.Label}) {
 		x.native[c.Schema] = true

@@ -10,8 +10,8 @@ import (
 	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/core/tags"
+	"banyan/server/internal/timeseries/droppedseries"
 	"banyan/server/internal/timeseries/history/archive"
-	"banyan/server/internal/timeseries/leftout"
 
 	"github.com/prometheus/prometheus/model/labels"
 )
@@ -23,7 +23,7 @@ const ReasonSourceLimit = "source-limit"
 // limitedSource is a device or receiver that has left series out. Its kind is that of the series.
 type limitedSource struct {
 	origin
-	periods []leftout.Period
+	periods []droppedseries.Period
 	end     int64 // the end to use for a period that is still open
 }
 
@@ -35,7 +35,7 @@ func (e *Engine) limitedSources(who access.Principal) (found []limitedSource) {
 		if !exists {
 			continue
 		}
-		entity := access.Entity{Path: stored, Kind: c.Schema.Kind, Name: leftout.Setting, Sort: model.EntrySetting}
+		entity := access.Entity{Path: stored, Kind: c.Schema.Kind, Name: droppedseries.Setting, Sort: model.EntrySetting}
 		if !decider.Decide(access.Question{Principal: who, Entity: entity, Need: model.RightView}).Allowed {
 			continue
 		}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/internal/memguard"
+	"banyan/internal/sys/memguard"
 	"banyan/model"
 	"banyan/proto/linkv1"
 	"banyan/server/internal/timeseries/history"

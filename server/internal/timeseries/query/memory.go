@@ -3,7 +3,7 @@ package query
 import (
 	"context"
 
-	"banyan/internal/memguard"
+	"banyan/internal/sys/memguard"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/internal/memguard"
+	"banyan/internal/sys/memguard"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"

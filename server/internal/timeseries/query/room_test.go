@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/internal/memguard"
+	"banyan/internal/sys/memguard"
 )
 
 // admitted starts a query of 1,000 steps with some selectors, and gives up waiting after a second.

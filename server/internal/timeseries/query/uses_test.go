@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/history/archive"

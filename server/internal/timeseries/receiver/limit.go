@@ -13,7 +13,7 @@ import (
 	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/timeseries/buckets"
-	"banyan/server/internal/timeseries/leftout"
+	"banyan/server/internal/timeseries/droppedseries"
 	"banyan/server/internal/timeseries/receiver/wire"
 	"banyan/tree"
 
@@ -35,12 +35,12 @@ var leftOutSeed = maphash.MakeSeed()
 // limit counts the series of a receiver that have not ended, and those that it had to leave out.
 type limit struct {
 	active     int
-	cause      string               // why a series was last left out
-	leftOut    map[uint64]rejection // by the hash of its key
-	overflowed int64                // when leftOut was last too full for a series; 0 if that has expired
-	described  devices.LeftOut      // caches leftOutMetrics; empty if it has to be rebuilt
-	earliest   int64                // the time of the oldest sample rejected since storeLeftOut; 0 for none
-	stored     *leftout.Report      // the last stored report; nil after a start
+	cause      string                // why a series was last left out
+	leftOut    map[uint64]rejection  // by the hash of its key
+	overflowed int64                 // when leftOut was last too full for a series; 0 if that has expired
+	described  devices.LeftOut       // caches leftOutMetrics; empty if it has to be rebuilt
+	earliest   int64                 // the time of the oldest sample rejected since storeLeftOut; 0 for none
+	stored     *droppedseries.Report // the last stored report; nil after a start
 }
 
 // rejection is the last rejected sample of a series.
@@ -113,12 +113,12 @@ func (x *index) rejectOverLimit(receiver *tree.Context, batch *wire.Batch, s *wi
 func (x *index) storeLeftOut(ctx context.Context, receiver *tree.Context, now int64) error {
 	if x.stored == nil { // what was rejected before the start could still be valid
 		hold := receiver.SettingNamed("stale_after").Duration().Milliseconds()
-		if err := x.storeReport(ctx, receiver, leftout.Report{Ended: now + hold}); err != nil {
+		if err := x.storeReport(ctx, receiver, droppedseries.Report{Ended: now + hold}); err != nil {
 			return err
 		}
 	}
 
-	report := leftout.Report{Series: x.leftOutMetrics(), From: cmp.Or(x.earliest, now), Ended: now}
+	report := droppedseries.Report{Series: x.leftOutMetrics(), From: cmp.Or(x.earliest, now), Ended: now}
 	if report.Series != x.stored.Series || report.From < x.stored.From {
 		if err := x.storeReport(ctx, receiver, report); err != nil {
 			return err
@@ -128,7 +128,7 @@ func (x *index) storeLeftOut(ctx context.Context, receiver *tree.Context, now in
 	return nil
 }
 
-func (x *index) storeReport(ctx context.Context, receiver *tree.Context, report leftout.Report) error {
+func (x *index) storeReport(ctx context.Context, receiver *tree.Context, report droppedseries.Report) error {
 	changes, err := report.Changes(x.cfg.Tree, receiver.Path, x.cfg.Commits.NewID)
 	if len(changes) > 0 {
 		err = x.commit(ctx, receiver, changes)

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"banyan/internal/httpclient"
 	"banyan/internal/invalid"
+	"banyan/internal/net/httpclient"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/jsonapi"

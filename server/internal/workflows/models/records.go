@@ -8,7 +8,7 @@ import (
 	"banyan/access"
 	"banyan/internal/backoff"
 	"banyan/internal/invalid"
-	"banyan/internal/promrules"
+	"banyan/internal/prometheus/promrules"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/series"
 	"banyan/server/internal/timeseries/query"

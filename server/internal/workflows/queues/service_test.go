@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/waittest"
+	"banyan/internal/testing/waittest"
 	"banyan/server/internal/core/controller"
 	"banyan/server/moduletest"
 )

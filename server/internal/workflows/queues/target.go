@@ -17,8 +17,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/internal/httpclient"
 	"banyan/internal/invalid"
+	"banyan/internal/net/httpclient"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/workflows/queues/fifo"

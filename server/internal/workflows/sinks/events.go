@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/condition"
+	"banyan/internal/condition"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/events/search"

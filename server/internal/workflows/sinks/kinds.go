@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/internal/sandbox"
+	"banyan/internal/sys/sandbox"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/controller"

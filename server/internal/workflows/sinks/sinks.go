@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"banyan/access"
-	"banyan/doctor"
+	"banyan/internal/doctor"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/condition"
 	"banyan/internal/backoff"
+	"banyan/internal/condition"
 	"banyan/internal/schedule"
 	"banyan/model"
 	"banyan/server/internal/core/controller"

@@ -11,7 +11,7 @@ import (
 
 	"banyan/access"
 	"banyan/internal/command"
-	"banyan/internal/validtext"
+	"banyan/internal/text/validtext"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/internal/waittest"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/moduletest"

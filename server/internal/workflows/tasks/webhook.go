@@ -9,8 +9,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"banyan/internal/rest"
 	"banyan/model"
-	"banyan/rest"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"banyan/devices/devicetest"
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 func outcomes(r Result) string {

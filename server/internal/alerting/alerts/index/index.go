@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/fault"
+	"banyan/internal/fault"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/core/controller"

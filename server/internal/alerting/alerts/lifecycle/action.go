@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/fault"
+	"banyan/internal/fault"
 	"banyan/internal/invalid"
 	"banyan/model"
 )

@@ -4,7 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 
-	"banyan/internal/clip"
+	"banyan/internal/text/clip"
 	"banyan/model"
 	"banyan/server/internal/core/subjects"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"banyan/fault"
+	"banyan/internal/fault"
 	"banyan/model"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 )
 
 // TestLifeCycleProperties drives an owner with random input and restarts, while a user acts on a

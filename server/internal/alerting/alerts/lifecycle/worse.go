@@ -3,7 +3,7 @@ package lifecycle
 import (
 	"time"
 
-	"banyan/fault"
+	"banyan/internal/fault"
 	"banyan/model"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"math"
 
-	"banyan/condition"
+	"banyan/internal/condition"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/checks/rule"

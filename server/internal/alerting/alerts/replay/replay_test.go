@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"banyan/condition"
+	"banyan/devices/profiles"
+	"banyan/internal/condition"
 	"banyan/model"
-	"banyan/profiles"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/alerts/series"

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"banyan/internal/invalid"
-	"banyan/internal/promrules"
-	"banyan/internal/severity"
+	"banyan/internal/prometheus/promrules"
+	"banyan/internal/text/severity"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/alerts/template"

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/condition"
+	"banyan/internal/condition"
 	"banyan/internal/invalid"
 	"banyan/model"
 	"banyan/proto/apiv1"

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"banyan/condition"
-	"banyan/profiles"
+	"banyan/devices/profiles"
+	"banyan/internal/condition"
 )
 
 // Check is a check with its expressions compiled. It is immutable.

@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"banyan/condition"
+	"banyan/devices/profiles"
+	"banyan/internal/condition"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 // Memory is what a check remembers of one row between evaluations. The zero value is ready for use.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/profiles"
+	"banyan/devices/profiles"
 )
 
 func TestDependenciesAreFollowedThroughPassingChecks(t *testing.T) {

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"testing"
 
-	"banyan/condition"
+	"banyan/devices/profiles"
+	"banyan/internal/condition"
 	"banyan/model"
-	"banyan/profiles"
 )
 
 func TestLevels(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 
 	"banyan/access"
 	"banyan/internal/invalid"
-	"banyan/internal/severity"
+	"banyan/internal/text/severity"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/lifecycle"

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"banyan/internal/text/yamlfile"
 	"banyan/server/internal/core/tags"
-	"banyan/yamlfile"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"slices"
 
-	"banyan/internal/promrules"
+	"banyan/internal/prometheus/promrules"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/series"
 	"banyan/server/internal/core/tags"

@@ -7,7 +7,7 @@ import (
 	"time"
 	"unicode"
 
-	"banyan/internal/clip"
+	"banyan/internal/text/clip"
 	"banyan/model"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"banyan/internal/httpclient"
 	"banyan/internal/invalid"
+	"banyan/internal/net/httpclient"
 	"banyan/model"
 	"banyan/server/internal/alerting/notify/transport"
 	"banyan/server/internal/core/controller"

@@ -3,7 +3,7 @@ package paging
 import (
 	"time"
 
-	"banyan/fault"
+	"banyan/internal/fault"
 	"banyan/model"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/internal/clip"
+	"banyan/internal/text/clip"
 	"banyan/server/internal/alerting/notify/message"
 )
 

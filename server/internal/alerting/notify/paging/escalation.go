@@ -3,7 +3,7 @@ package paging
 import (
 	"slices"
 
-	"banyan/fault"
+	"banyan/internal/fault"
 )
 
 // escalates reports whether the alert is subject to escalation now.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/fault"
+	"banyan/internal/fault"
 	"banyan/server/internal/alerting/notify/message"
 	"banyan/store"
 )

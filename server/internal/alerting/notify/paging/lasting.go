@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"banyan/fault"
+	"banyan/internal/fault"
 	"banyan/model"
 	"banyan/server/internal/alerting/notify/message"
 )

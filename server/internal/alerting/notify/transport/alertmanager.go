@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
 	"banyan/server/internal/alerting/notify/message"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
 )
 
 // The functions here find a failure in the body of a 2xx answer. A body that reports no failure is

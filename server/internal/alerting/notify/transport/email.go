@@ -18,8 +18,8 @@ import (
 	"github.com/wneessen/go-mail"
 	"github.com/wneessen/go-mail/smtp"
 
-	"banyan/egress"
 	"banyan/internal/invalid"
+	"banyan/internal/net/egress"
 	"banyan/server/internal/alerting/notify/message"
 )
 

@@ -18,9 +18,9 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"banyan/egress"
-	"banyan/internal/httpclient"
 	"banyan/internal/invalid"
+	"banyan/internal/net/egress"
+	"banyan/internal/net/httpclient"
 
 	"golang.org/x/net/http/httpguts"
 )

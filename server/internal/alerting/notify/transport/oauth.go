@@ -10,8 +10,8 @@ import (
 	"strings"
 	"sync"
 
-	"banyan/internal/httpclient"
 	"banyan/internal/invalid"
+	"banyan/internal/net/httpclient"
 
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/clientcredentials"

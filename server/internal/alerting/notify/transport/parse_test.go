@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/httpclient"
+	"banyan/internal/net/httpclient"
 )
 
 var noon = time.Date(2026, 1, 5, 12, 0, 0, 0, time.UTC)

@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"net/url"
 
-	"banyan/egress"
-	"banyan/internal/httpclient"
+	"banyan/internal/net/egress"
+	"banyan/internal/net/httpclient"
 )
 
 // Ping tries to get an answer from a sender's receiver without sending a message. Its errors are

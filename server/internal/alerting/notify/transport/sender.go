@@ -7,7 +7,7 @@ import (
 	"crypto/tls"
 	"time"
 
-	"banyan/internal/httpclient"
+	"banyan/internal/net/httpclient"
 	"banyan/model"
 	"banyan/server/internal/alerting/notify/message"
 )

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"banyan/internal/invalid"
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
 	"banyan/server/internal/alerting/notify/message"
 )
 

@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"banyan/internal/invalid"
+	"banyan/internal/text/yamlfile"
 	"banyan/server/internal/alerting/notify/message"
-	"banyan/yamlfile"
 )
 
 // MediaJSON is the media type of every preset but Twilio.

@@ -15,7 +15,7 @@ import (
 	"github.com/xmppo/go-xmpp"
 
 	"banyan/internal/invalid"
-	"banyan/internal/lazyregexp"
+	"banyan/internal/text/lazyregexp"
 	"banyan/server/internal/alerting/notify/message"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"banyan/internal/invalid"
-	"banyan/internal/lazyregexp"
 	"banyan/internal/schedule"
+	"banyan/internal/text/lazyregexp"
 	"banyan/model"
 )
 

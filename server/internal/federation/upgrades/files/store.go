@@ -10,9 +10,9 @@ import (
 	"syscall"
 	"time"
 
-	"banyan/durable"
-	"banyan/internal/diskspace"
 	"banyan/internal/release"
+	"banyan/internal/sys/atomicfile"
+	"banyan/internal/sys/diskspace"
 	"banyan/model"
 )
 
@@ -108,7 +108,7 @@ func touch(path string) {
 // append adds a chunk to a partial file. It does not sync: a file that a power cut has damaged fails
 // its check, and is sent again.
 func (s *Store) append(part string, chunk []byte, missing int64) error {
-	if err := durable.MakeDirs(s.Dir, 0o700); err != nil {
+	if err := atomicfile.MakeDirs(s.Dir, 0o700); err != nil {
 		return err
 	}
 	if err := CheckSpace(s.Dir, missing); err != nil {

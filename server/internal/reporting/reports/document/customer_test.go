@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 
 	"github.com/xuri/excelize/v2"
 )

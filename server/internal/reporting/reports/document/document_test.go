@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 
 	"github.com/xuri/excelize/v2"
 )

@@ -19,8 +19,8 @@ import (
 	"banyan/access"
 	"banyan/internal/backoff"
 	"banyan/internal/invalid"
+	"banyan/internal/rest"
 	"banyan/model"
-	"banyan/rest"
 	"banyan/server/internal/core/controller"
 )
 

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/doorstep"
+	"banyan/internal/net/connlimit"
 	"banyan/model"
 	"banyan/server/internal/serving/broker/packet"
 	"banyan/server/internal/serving/broker/sessions"
@@ -20,8 +20,8 @@ import (
 type conn struct {
 	net.Conn // the transport
 	server   *Server
-	socket   *doorstep.Conn // below TLS and WebSocket
-	tls      *tls.Conn      // nil without TLS
+	socket   *connlimit.Conn // below TLS and WebSocket
+	tls      *tls.Conn       // nil without TLS
 	browser  bool
 	detached chan struct{} // closed once the connection has detached from its session
 
@@ -51,7 +51,7 @@ func newConn(s *Server, transport, socket net.Conn) *conn {
 	if secure, ok := socket.(*tls.Conn); ok {
 		c.tls, socket = secure, secure.NetConn()
 	}
-	c.socket = doorstep.ConnOf(socket)
+	c.socket = connlimit.ConnOf(socket)
 	return c
 }
 

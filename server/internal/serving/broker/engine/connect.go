@@ -11,7 +11,7 @@ import (
 	"net"
 	"time"
 
-	"banyan/doorstep"
+	"banyan/internal/net/connlimit"
 	"banyan/model"
 	"banyan/server/internal/serving/broker/packet"
 	"banyan/server/internal/serving/broker/sessions"
@@ -57,9 +57,9 @@ func (c *conn) readConnect() (body []byte, err error) {
 		}
 		h, err = packet.DecodeHeader(packet.V311, head[:n])
 	}
-	if h.Type != packet.TypeConnect || h.Body > doorstep.Bytes {
+	if h.Type != packet.TypeConnect || h.Body > connlimit.Bytes {
 		c.server.refusedClients.Add(1)
-		return nil, packet.Failf(packet.Malformed, "the first packet is not an MQTT CONNECT of at most %d bytes; check that both sides use TLS, or neither", doorstep.Bytes)
+		return nil, packet.Failf(packet.Malformed, "the first packet is not an MQTT CONNECT of at most %d bytes; check that both sides use TLS, or neither", connlimit.Bytes)
 	}
 
 	body = make([]byte, h.Body)

@@ -12,8 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 )
 
 // MQTT-3.3.2-3, 4.7.1-1, 4.7.1-2 and 4.7.3-4, for live and for retained messages.

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"banyan/doorstep"
+	"banyan/internal/net/connlimit"
 
 	"github.com/coder/websocket"
 )
@@ -36,7 +36,7 @@ func Listen(ctx context.Context, open func(string) (net.Listener, error), addres
 	if err != nil {
 		return nil, err
 	}
-	return &Listener{doorstep.New(socket, doorstep.Config{Room: maxSigningIn}), secure, webSocket}, nil
+	return &Listener{connlimit.New(socket, connlimit.Config{Room: maxSigningIn}), secure, webSocket}, nil
 }
 
 // Address is HOST:PORT.
@@ -89,7 +89,7 @@ type socketKey struct{}
 func (l *Listener) serveWebSocket(ctx context.Context, s *Server) error {
 	var running sync.RWMutex // held for reading by each handler, since Close does not wait for them
 	server := &http.Server{
-		ReadHeaderTimeout: doorstep.Within, MaxHeaderBytes: 16 << 10, ErrorLog: log.New(io.Discard, "", 0),
+		ReadHeaderTimeout: connlimit.Within, MaxHeaderBytes: 16 << 10, ErrorLog: log.New(io.Discard, "", 0),
 		ConnContext: func(base context.Context, c net.Conn) context.Context { return context.WithValue(base, socketKey{}, c) },
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if !running.TryRLock() {

@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"banyan/internal/needs"
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/needs"
+	"banyan/internal/testing/seedtest"
 	"banyan/server/internal/serving/broker/packet"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"banyan/internal/clip"
+	"banyan/internal/text/clip"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )

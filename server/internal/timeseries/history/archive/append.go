@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"banyan/internal/diskspace"
+	"banyan/internal/sys/diskspace"
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/codec"
 	"banyan/server/internal/timeseries/history/archive/disk"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/fill"
 	"banyan/server/internal/timeseries/history/archive/ship"

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/seedtest"
 	"banyan/server/internal/timeseries/history/archive/ship"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/disk"
 	"banyan/server/internal/timeseries/history/archive/ship"

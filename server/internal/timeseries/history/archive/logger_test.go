@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/cadence"
 	"banyan/server/internal/timeseries/history/archive/disk"

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/codec"
 	"banyan/server/internal/timeseries/history/archive/disk"

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"banyan/fault/disk"
-	"banyan/internal/needs"
+	"banyan/internal/fault/disk"
+	"banyan/internal/testing/needs"
 )
 
 // fileWork writes a segment and one of rollups, joins some, rewrites them for a purge and deletes them for

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/disk"
 	"banyan/tree"

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/server/internal/timeseries/history/archive/disk"
 )
 

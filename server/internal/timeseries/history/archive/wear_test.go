@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive/disk"
 	"banyan/tree"

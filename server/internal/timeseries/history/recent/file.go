@@ -13,7 +13,7 @@ import (
 	"slices"
 	"time"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/tree"
@@ -196,7 +196,7 @@ func (c *Copy) save(now time.Time) {
 	f.encoding = time.Since(began)
 
 	if err = cmp.Or(err, c.cfg.Writable()); err == nil {
-		err = durable.Replace(c.cfg.File, data, 0o600)
+		err = atomicfile.Replace(c.cfg.File, data, 0o600)
 	}
 	if err != nil {
 		c.cfg.Log.Warn("the recent copy of mounted values cannot be saved", "file", c.cfg.File, "error", err)

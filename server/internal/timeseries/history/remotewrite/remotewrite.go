@@ -18,8 +18,8 @@ import (
 	"github.com/prometheus/prometheus/prompb"
 	"golang.org/x/net/http/httpguts"
 
-	"banyan/internal/httpclient"
 	"banyan/internal/invalid"
+	"banyan/internal/net/httpclient"
 )
 
 const timeout = 30 * time.Second

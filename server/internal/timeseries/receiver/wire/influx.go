@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"banyan/internal/lineprotocol"
+	"banyan/internal/text/lineprotocol"
 	"banyan/model"
 )
 

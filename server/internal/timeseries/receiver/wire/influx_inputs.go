@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"banyan/internal/lineprotocol"
+	"banyan/internal/text/lineprotocol"
 )
 
 // telegrafInputs lists the measurements of Telegraf inputs whose text fields only describe or repeat

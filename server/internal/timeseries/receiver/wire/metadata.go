@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"banyan/internal/clip"
+	"banyan/internal/text/clip"
 	"banyan/server/internal/timeseries/buckets"
 
 	"github.com/prometheus/otlptranslator"

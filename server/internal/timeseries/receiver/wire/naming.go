@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"banyan/internal/clip"
+	"banyan/internal/text/clip"
 	"banyan/server/internal/timeseries/buckets"
 
 	common "go.opentelemetry.io/proto/otlp/common/v1"

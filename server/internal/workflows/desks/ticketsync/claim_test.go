@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/desktest"
+	"banyan/internal/testing/desktest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/desktest"
-	"banyan/internal/needs"
+	"banyan/internal/testing/desktest"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/proto/apiv1"
 

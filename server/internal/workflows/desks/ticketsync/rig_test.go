@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"banyan/access"
-	"banyan/internal/desktest"
+	"banyan/internal/testing/desktest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/controller"

@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"banyan/internal/invalid"
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/runas"
 	"banyan/server/internal/core/tags"
 	"banyan/server/internal/workflows/incidents/timeline"
-	"banyan/yamlfile"
 )
 
 // Kind is the kind of a policy.

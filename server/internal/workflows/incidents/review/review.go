@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"banyan/internal/invalid"
+	"banyan/internal/rest"
 	"banyan/internal/schedule"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/rest"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/reporting/reports/document"
 

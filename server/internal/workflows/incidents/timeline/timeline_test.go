@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"banyan/internal/seedtest"
+	"banyan/internal/testing/seedtest"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 )

@@ -6,7 +6,7 @@ import (
 	"context"
 	"time"
 
-	"banyan/internal/connection"
+	"banyan/internal/net/connection"
 )
 
 // timeout bounds connecting, and the delivery of one batch.

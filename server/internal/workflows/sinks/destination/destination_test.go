@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/needs"
+	"banyan/internal/testing/needs"
 	"banyan/model"
 
 	natsserver "github.com/nats-io/nats-server/v2/server"

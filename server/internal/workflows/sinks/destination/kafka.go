@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"banyan/internal/connection"
+	"banyan/internal/net/connection"
 )
 
 const (

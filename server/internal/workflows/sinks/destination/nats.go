@@ -12,8 +12,8 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"banyan/internal/connection"
 	"banyan/internal/invalid"
+	"banyan/internal/net/connection"
 )
 
 const (

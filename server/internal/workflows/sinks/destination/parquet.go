@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"banyan/durable"
 	"banyan/internal/invalid"
-	"banyan/internal/sandbox"
+	"banyan/internal/sys/atomicfile"
+	"banyan/internal/sys/sandbox"
 	"banyan/model"
 
 	"github.com/parquet-go/parquet-go"
@@ -160,7 +160,7 @@ func (w *parquetWriter) Flush() error {
 	if err := w.rows.Close(); err != nil {
 		return fmt.Errorf("writing to %s: %w", w.Directory, err)
 	}
-	if err := errors.Join(durable.Sync(w.file), w.file.Close()); err != nil {
+	if err := errors.Join(atomicfile.Sync(w.file), w.file.Close()); err != nil {
 		return err
 	}
 	name := w.Name + "-" + w.Now().UTC().Format("20060102T150405.000000000Z") + ".parquet"
@@ -168,7 +168,7 @@ func (w *parquetWriter) Flush() error {
 		return err
 	}
 	w.file, w.rows = nil, nil
-	return durable.SyncDir(w.Directory)
+	return atomicfile.SyncDir(w.Directory)
 }
 
 // Close discards an unfinished file. If that fails, the next Open does it.

@@ -6,7 +6,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"banyan/internal/validtext"
+	"banyan/internal/text/validtext"
 	"banyan/model"
 
 	"go.starlark.net/lib/json"

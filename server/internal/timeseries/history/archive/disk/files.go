@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/server/internal/timeseries/history/archive/segment"
 )
 
@@ -146,7 +146,7 @@ func move(name, from, to string) error {
 	if _, err := os.Stat(filepath.Join(from, name)); err != nil {
 		return err
 	}
-	if err := durable.MakeDirs(to, 0o700); err != nil {
+	if err := atomicfile.MakeDirs(to, 0o700); err != nil {
 		return err
 	}
 	return os.Rename(filepath.Join(from, name), filepath.Join(to, name))
@@ -189,7 +189,7 @@ func (d *DB) DeleteFiles(obsolete []segment.ID) (deleted []segment.ID, err error
 			return nil, err
 		}
 	}
-	if err := durable.SyncDir(f.Dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := atomicfile.SyncDir(f.Dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
 	return deleted, nil

@@ -12,7 +12,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"banyan/durable"
+	"banyan/internal/sys/atomicfile"
 	"banyan/server/internal/timeseries/history/archive/codec"
 )
 
@@ -48,7 +48,7 @@ type Writer struct {
 // Create begins a file. Unless Finish succeeds, the caller must call Discard.
 func (s *Store) Create(id ID) (*Writer, error) {
 	if _, err := os.Stat(s.Dir); err != nil || !s.made.Load() {
-		if err := durable.MakeDirs(s.Dir, 0o700); err != nil {
+		if err := atomicfile.MakeDirs(s.Dir, 0o700); err != nil {
 			return nil, err
 		}
 		s.made.Store(true)
@@ -181,13 +181,13 @@ func (w *Writer) Finish() error {
 	if err := w.out.Flush(); err != nil {
 		return err
 	}
-	if err := durable.Sync(w.file); err != nil {
+	if err := atomicfile.Sync(w.file); err != nil {
 		return err
 	}
 	if err := w.file.Close(); err != nil {
 		return err
 	}
-	return durable.SyncDir(filepath.Dir(w.file.Name()))
+	return atomicfile.SyncDir(filepath.Dir(w.file.Name()))
 }
 
 // Discard deletes a file that nothing refers to yet.

@@ -1,6 +1,0 @@
-//go:build !linux
-
-package aside
-
-// avoidFirstCPU does nothing: CPU affinity is only supported on Linux.
-func avoidFirstCPU() (restore func() bool) { return nil }

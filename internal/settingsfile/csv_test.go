@@ -1,0 +1,81 @@
+package settingsfile
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"banyan/model"
+)
+
+// TestDeviceListsFromSpreadsheets: each form gives the same device, and a refusal points at its cell.
+func TestDeviceListsFromSpreadsheets(t *testing.T) {
+	const file = `
+templates:
+  t: {kind: simulator, label: "${room_name}", settings: {flag: "${on}", step: "${step}", poll_interval: 2d}}
+instances:
+  - {template: t, path: "/devices/${name}", from: list.csv}
+`
+	for _, c := range []struct {
+		list string
+		line int
+	}{
+		{"name,room_name,on,step\nsw1,Köln,True,2.5\n", 2},
+		{"name;room_name;on;step\r\nsw1;K\xf6ln;WAHR;2,5\r\n;;;\r\n", 2},
+		{"Inventory, May\n\nName,Room name,Serial no.,x,x,,On,Step,\n sw1 , Köln,1,2,3,4,TRUE,\"2,5\",\n", 4},
+	} {
+		f, err := Read("f.yaml", []byte(file), func(string) ([]byte, error) { return []byte(c.list), nil })
+		if err != nil {
+			t.Fatalf("%q: %v", c.list, err)
+		}
+		plan, err := f.Plan(empty(), Options{})
+		if err != nil {
+			t.Fatalf("%q: %v", c.list, err)
+		}
+		e := plan.Batches[0].Edits[plan.Edits()-1]
+		got := []string{e.Path.String(), *e.Label}
+		for _, s := range e.Settings {
+			got = append(got, fmt.Sprint(s.Name, "=", s.Value))
+		}
+		if got := strings.Join(got, " "); got != "/devices/sw1 Köln flag=true poll_interval=48h0m0s step=2.5" {
+			t.Errorf("%q: %s", c.list, got)
+		}
+		if at, _ := e.Place("step"); at.File != "list.csv" || at.Line != c.line || at.Column == 1 {
+			t.Errorf("%q: step stands at %+v", c.list, at)
+		}
+	}
+}
+
+// TestEmptyListIsNotPruned: a list with only a header is reported, or refused on request, only where it would remove something.
+func TestEmptyListIsNotPruned(t *testing.T) {
+	const file = `
+templates:
+  t: {kind: simulator}
+instances:
+  - {template: t, path: "/devices/${name}", from: list.csv}
+`
+	full := empty()
+	full.put(&Context{Path: model.MustPath("/devices/old"), Kind: full.Kinds["simulator"]})
+	for _, c := range []struct {
+		list           string
+		state          *State
+		prune, refused bool
+	}{
+		{"name\n", full, true, true},
+		{"name\n", full, false, false},
+		{"name\n", empty(), true, false},
+		{"name\nnew\n", full, true, false},
+	} {
+		f, err := Read("f.yaml", []byte(file), func(string) ([]byte, error) { return []byte(c.list), nil })
+		if err != nil {
+			t.Fatal(err)
+		}
+		if plan, err := f.Plan(c.state, Options{Prune: c.prune, AllowEmptyLists: true}); err != nil || (len(plan.EmptyLists) > 0) != c.refused {
+			t.Errorf("%+v, if that is allowed: %+v, %v", c, plan, err)
+		}
+		_, err = f.Plan(c.state, Options{Prune: c.prune})
+		if (err != nil) != c.refused || c.refused && !strings.Contains(err.Error(), "list.csv has no rows") {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}

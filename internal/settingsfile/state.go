@@ -1,0 +1,169 @@
+package settingsfile
+
+import (
+	"slices"
+	"strings"
+
+	"banyan/model"
+)
+
+// Kind is a kind of context with its settings, as its node reports it.
+type Kind struct {
+	Name     string
+	Settings []Setting
+	// Creatable means that users can create such contexts. Others are generated or discovered by
+	// the node.
+	Creatable bool
+	// Whole means that the descendants of such a context are part of it.
+	Whole bool
+}
+
+// Setting is one setting of a kind.
+type Setting struct {
+	Name    string
+	Type    model.Type
+	Default model.Value
+	Secret  bool
+	Local   bool // it cannot be changed over a link
+}
+
+// setting returns the named setting, or nil.
+func (k *Kind) setting(name string) *Setting {
+	for i := range k.Settings {
+		if k.Settings[i].Name == name {
+			return &k.Settings[i]
+		}
+	}
+	return nil
+}
+
+func (k *Kind) names() []string {
+	names := make([]string, len(k.Settings))
+	for i := range k.Settings {
+		names[i] = k.Settings[i].Name
+	}
+	return names
+}
+
+// Context is the current state of one context.
+type Context struct {
+	Path     model.Path
+	Kind     *Kind
+	Label    string
+	Usual    string     // its default label
+	Tags     model.Tags // its own
+	Revision model.Revision
+	Owner    string                 // the route to its owner, joined by " > "; empty if the local node owns it
+	Values   map[string]model.Value // the settings that are set, except secret ones
+	Secrets  map[string]bool        // which secrets are set; for a mounted context, a missing entry means unknown
+	Kept     []string               // the settings that a file does not reset by omitting them
+	Fixed    bool                   // users cannot create or remove it
+	Found    bool                   // it was discovered by a device, or is part of its parent
+}
+
+// value returns a setting's value, or its default if it is unset.
+func (c *Context) value(s *Setting) model.Value {
+	if v, set := c.Values[s.Name]; set && !v.IsNone() {
+		return v
+	}
+	return s.Default
+}
+
+// keeps reports whether a context, which may be nil, has a value that only a file which names it changes.
+func (c *Context) keeps(setting string) bool { return c != nil && slices.Contains(c.Kept, setting) }
+
+// secretSet reports whether a secret is set, and whether that is known.
+func (c *Context) secretSet(name string) (set, known bool) {
+	set, known = c.Secrets[name]
+	return set, known || c.Owner == ""
+}
+
+// State is a snapshot of a node's contexts at one change number.
+type State struct {
+	Node   string // its name
+	Change uint64
+	Kinds  map[string]*Kind // those that the node itself can own
+	// Contexts holds those at and below the requested path.
+	Contexts map[model.Path]*Context
+}
+
+// paths returns the sorted paths of all contexts.
+func (s *State) paths() []model.Path {
+	paths := make([]model.Path, 0, len(s.Contexts))
+	for path := range s.Contexts {
+		paths = append(paths, path)
+	}
+	slices.SortFunc(paths, model.Path.Compare)
+	return paths
+}
+
+// OwnerOf returns the owner of a path, which need not exist. That is the owner of the nearest
+// context or node root at or above the path. If there is none, it is the longest route that all
+// contexts below the path share.
+func (s *State) OwnerOf(path model.Path) string {
+	for at := path; !at.IsRoot(); at = at.Parent() {
+		if c := s.Contexts[at]; c != nil {
+			return c.Owner
+		}
+		system, _ := at.Child("system") // too long a path gives the root, which is no context
+		if c := s.Contexts[system]; c != nil && c.Kind.Name == kindNode {
+			return c.Owner
+		}
+	}
+	if path.IsRoot() {
+		return ""
+	}
+
+	var shared []string
+	for below, c := range s.Contexts {
+		if !path.Contains(below) {
+			continue
+		}
+		route := strings.Split(c.Owner, " > ")
+		if shared == nil {
+			shared = route
+		}
+		same := 0
+		for same < min(len(shared), len(route)) && shared[same] == route[same] {
+			same++
+		}
+		shared = shared[:same]
+	}
+	return strings.Join(shared, " > ")
+}
+
+// hiddenSecrets returns the secret settings that this node's own kind has, and that a mounted context
+// lacks. An export without secrets hides those.
+func (s *State) hiddenSecrets(c *Context) []Setting {
+	own := s.Kinds[c.Kind.Name]
+	if c.Owner == "" || own == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(own.Settings), func(d Setting) bool { return c.Kind.setting(d.Name) != nil || !d.Secret })
+}
+
+// Kinds that need special handling.
+const (
+	kindNode   = "node"
+	kindUser   = "user"
+	kindRole   = "role"
+	kindExport = "export"
+	kindMount  = "mount"
+
+	kindProfile = "device-profile"
+)
+
+// omitReason returns why a context is omitted from a file for scope, or "" if it is included.
+func (s *State) omitReason(c *Context, scope model.Path, owner string) string {
+	switch {
+	case c.Owner != owner:
+		return "mounted from other nodes"
+	case c.Found:
+		return "discovered by devices, or part of another context"
+	case !c.Kind.Creatable && !c.Fixed:
+		return "generated by the node: links (invite and join) and tokens (create_token)"
+	case (c.Kind.Name == kindExport || c.Kind.Name == kindMount) && !c.Path.Parent().Contains(scope):
+		return "exports and mounts, which belong to links; export their folder to keep them in a file"
+	}
+	return ""
+}
