@@ -1477,6 +1477,9 @@ type ContextKind struct {
 
 	// Settings The kind's settings.
 	Settings []ExportSetting `json:"settings"`
+
+	// Traits What it means to the features that cut across kinds.
+	Traits *KindTraits `json:"traits,omitempty"`
 }
 
 // ContextKinds defines model for ContextKinds.
@@ -2802,6 +2805,44 @@ type KeyValue struct {
 
 	// Value Its last value; a duration is in seconds.
 	Value float64 `json:"value"`
+}
+
+// KindTraits defines model for KindTraits.
+type KindTraits struct {
+	// CannotUndo Why changes to it are not undone.
+	CannotUndo *string `json:"cannot_undo,omitempty"`
+
+	// Displays How much a wall display sees of it: all (but for addresses) or state.
+	//
+	// Examples: all
+	Displays string `json:"displays"`
+
+	// Fixed Users cannot remove it.
+	Fixed *bool `json:"fixed,omitempty"`
+
+	// OverLinks It is a channel that the node above may create.
+	OverLinks *bool `json:"over_links,omitempty"`
+
+	// Sends What it sends out of the node: nothing, notifications, reports or data.
+	//
+	// Examples: nothing
+	Sends string `json:"sends"`
+
+	// Status What its status follows: quality, or the state of a device, link or service.
+	//
+	// Examples: device
+	Status string `json:"status"`
+
+	// Stops What stops when it is removed or disabled.
+	//
+	// Examples: the device is no longer monitored
+	Stops *string `json:"stops,omitempty"`
+
+	// Tenants A tenant may create it.
+	Tenants bool `json:"tenants"`
+
+	// Testable The function test of /devices tries its settings.
+	Testable *bool `json:"testable,omitempty"`
 }
 
 // Layout defines model for Layout.

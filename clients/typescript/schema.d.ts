@@ -1640,6 +1640,8 @@ export interface components {
             name: string;
             /** @description The kind's settings. */
             settings: components["schemas"]["ExportSetting"][];
+            /** @description What it means to the features that cut across kinds. */
+            traits?: components["schemas"]["KindTraits"];
         };
         ContextKinds: {
             /** @description By name. */
@@ -2857,6 +2859,38 @@ export interface components {
              * @description Its last value; a duration is in seconds.
              */
             value: number;
+        };
+        KindTraits: {
+            /** @description Why changes to it are not undone. */
+            cannot_undo?: string;
+            /**
+             * @description How much a wall display sees of it: all (but for addresses) or state.
+             * @example all
+             */
+            displays: string;
+            /** @description Users cannot remove it. */
+            fixed?: boolean;
+            /** @description It is a channel that the node above may create. */
+            over_links?: boolean;
+            /**
+             * @description What it sends out of the node: nothing, notifications, reports or data.
+             * @example nothing
+             */
+            sends: string;
+            /**
+             * @description What its status follows: quality, or the state of a device, link or service.
+             * @example device
+             */
+            status: string;
+            /**
+             * @description What stops when it is removed or disabled.
+             * @example the device is no longer monitored
+             */
+            stops?: string;
+            /** @description A tenant may create it. */
+            tenants: boolean;
+            /** @description The function test of /devices tries its settings. */
+            testable?: boolean;
         };
         Layout: {
             /** @description Groups of variables, named by their titles. */

@@ -1120,6 +1120,9 @@ components:
           items:
             $ref: "#/components/schemas/ExportSetting"
           type: array
+        traits:
+          $ref: "#/components/schemas/KindTraits"
+          description: What it means to the features that cut across kinds.
       required:
         - name
         - creatable
@@ -2856,6 +2859,49 @@ components:
         - name
         - value
         - quality
+      type: object
+    KindTraits:
+      properties:
+        cannot_undo:
+          description: Why changes to it are not undone.
+          type: string
+        displays:
+          description: "How much a wall display sees of it: all (but for addresses) or state."
+          examples:
+            - all
+          type: string
+        fixed:
+          description: Users cannot remove it.
+          type: boolean
+        over_links:
+          description: It is a channel that the node above may create.
+          type: boolean
+        sends:
+          description: "What it sends out of the node: nothing, notifications, reports or data."
+          examples:
+            - nothing
+          type: string
+        status:
+          description: "What its status follows: quality, or the state of a device, link or service."
+          examples:
+            - device
+          type: string
+        stops:
+          description: What stops when it is removed or disabled.
+          examples:
+            - the device is no longer monitored
+          type: string
+        tenants:
+          description: A tenant may create it.
+          type: boolean
+        testable:
+          description: The function test of /devices tries its settings.
+          type: boolean
+      required:
+        - status
+        - sends
+        - tenants
+        - displays
       type: object
     Layout:
       properties:

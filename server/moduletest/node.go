@@ -112,8 +112,9 @@ func (n *Node) Restart() {
 // open makes the store, the tree and the write path. newRun records the release in a new store.
 func (n *Node) open(ctx context.Context) (committer *failover.Solo, newRun []store.Change) {
 	n.t.Helper()
+	kinds := controller.Kinds{}
 	n.Env = controller.Env{
-		Name: nodeName, ID: model.NodeID{1}, Dir: n.Dir, Started: time.Now(), Now: time.Now, Subjects: subjects.New(), Kinds: controller.Kinds{},
+		Name: nodeName, ID: model.NodeID{1}, Dir: n.Dir, Started: time.Now(), Now: time.Now, Subjects: subjects.New(kinds), Kinds: kinds,
 		Log: hclog.New(&hclog.LoggerOptions{Output: n.t.Output()}),
 	}
 

@@ -178,7 +178,7 @@ func (s *scanner) try(ctx context.Context, t *target, pace <-chan time.Time) *ma
 func (s *scanner) candidates(at parsedAddress) []*candidate {
 	all := slices.DeleteFunc(at.candidates(), func(c *candidate) bool {
 		otherVersion := c.version != "" && s.hints["version"] != ""
-		return !s.hub.kinds[c.kind] || otherVersion
+		return !s.hub.kinds.IsDevice(c.kind) || otherVersion
 	})
 	if isPrintPort(at.port()) {
 		for _, c := range all {
