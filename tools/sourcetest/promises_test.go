@@ -25,7 +25,9 @@ var promiseIDs = strings.Fields(`
 	N1 N2 N3 N4 N5 N6 N7 G2
 	J1 J2
 	K1 K2 K3 K4 K5 K6 K7 K8 K9
+	RP1 RP2 RP3 RP4 RP5 RP6
 	Q1 Q2
+	MQ1 MQ2 MQ3 MQ4 MQ5 MQ6 MQ7 MQ8 MQ9
 	T1 T2 T3 T4 T5 T6 T7 T9
 	U1 U2 U3 U4 U5 U6 U7 U8 U9 U10 U11 U12 U13 U14 U15 U16
 	M1 M2 M3 M4 M5 M6
@@ -41,7 +43,7 @@ type promise struct {
 }
 
 var (
-	promiseRow = regexp.MustCompile(`^\| ([A-Z][0-9]+) \| (.*?) \| (.*) \|$`)
+	promiseRow = regexp.MustCompile(`^\| ([A-Z]+[0-9]+) \| (.*?) \| (.*) \|$`)
 	testName   = regexp.MustCompile("`([a-z0-9_/.]+\\.(?:Test|Fuzz)[A-Za-z0-9_]+)`")
 )
 
