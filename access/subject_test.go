@@ -11,12 +11,12 @@ type subjectMap map[string]*Subject
 
 func (m subjectMap) Of(path model.Path) *Subject { return m[path.String()] }
 
-func (subjectMap) Declared(kind string) *model.Schema { return declared(kind) }
+func (subjectMap) Declared(kind string) *model.Schema { return declaration(kind) }
 
 func (subjectMap) LacksParts(model.Path) bool { return false }
 
-// declared has what the tests of this package need to know of some kinds. All others are plain.
-func declared(kind string) *model.Schema {
+// declaration has what the tests of this package need to know of some kinds. All others are plain.
+func declaration(kind string) *model.Schema {
 	plain := model.Undeclared("").Traits
 	s := &model.Schema{Kind: kind, Traits: plain}
 	switch kind {
