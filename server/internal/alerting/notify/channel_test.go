@@ -17,7 +17,6 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/notify/message"
 	"banyan/server/internal/alerting/notify/transport"
-	"banyan/server/internal/core/controller"
 )
 
 // awkward is text as a device might send it: quotes, markup, mentions and a second header line.
@@ -317,7 +316,6 @@ func FuzzSettings(f *testing.F) {
 		_, _ = parseRateLimit(text)
 		_, _ = parseSchedule(text, "UTC")
 		_, _ = parseSteps(text)
-		_, _ = controller.ParsePatterns(settingPaths, text)
 		n := sample("n1", "hq", eventRaised, "critical", text, noon)
 		if compiled, err := message.ParseTemplate(message.SettingText, text, message.EscapeJSON); err == nil {
 			_, _ = message.Execute(compiled, n)

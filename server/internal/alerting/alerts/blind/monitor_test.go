@@ -49,6 +49,7 @@ func newBroker(t *testing.T, sensors int) *site {
 func newSite(t *testing.T, source, part *model.Schema, sensors int) *site {
 	s := &site{T: t, tree: tree.New(tree.Config{}), now: model.TimeOf(time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)), records: map[string][]byte{}}
 	part.Hash[0] = 1
+	source.Traits.Pushed = true
 	puts := []tree.Put{{ID: model.ContextID{Number: 1}, Path: model.MustPath("/source"), Schema: source}}
 	for i := range sensors {
 		puts = append(puts, tree.Put{ID: model.ContextID{Number: uint64(i + 2)}, Path: model.MustPath(fmt.Sprintf("/source/topics/s%02d", i)), Schema: part})
@@ -74,8 +75,9 @@ func (s *site) publish(slot tree.Slot, sample model.Sample) {
 // restart is a crash: the new monitor has only the records.
 func (s *site) restart(down time.Duration) {
 	s.now += model.Time(down)
+	source, _ := s.tree.Lookup(model.MustPath("/source"))
 	s.Monitor = New(Config{
-		Env:     &controller.Env{Tree: s.tree},
+		Env:     &controller.Env{Tree: s.tree, Kinds: controller.Kinds{source.Schema.Kind: {Schema: source.Schema}}},
 		Selects: func(model.Path, model.Address) bool { return true },
 		Outage:  func(model.Path) model.Path { return model.Root },
 	}, nil)
