@@ -85,7 +85,7 @@ func TextOption(name string, means Meaning, description string) Setting {
 // WeakenedBy returns the setting with the values that protect less than its others, the weakest last.
 func (s Setting) WeakenedBy(values ...string) Setting {
 	s.Means |= Safeguard
-	s.weaker = values
+	s.Weaker = values
 	return s
 }
 
@@ -99,8 +99,8 @@ func (s *Setting) weakness(v Value) int {
 	}
 
 	switch {
-	case s.weaker != nil:
-		return 1 + slices.Index(s.weaker, v.Text())
+	case s.Weaker != nil:
+		return 1 + slices.Index(s.Weaker, v.Text())
 	case s.Means.Has(Safeguard) && isOff, s.Means.Has(Risk) && isOn:
 		return 1
 	}

@@ -38,9 +38,9 @@ type Setting struct {
 	Right       Right // required to set it; reading it requires view
 	Secret      bool  // write-only: it can never be read back
 	Local       bool  // cannot be set over a link: it runs programs, reads files or names host secrets
-	// Means is not part of the encoded bytes; see Declarations.
+	// Means and Weaker are not part of the encoded bytes; see Declarations.
 	Means  Meaning
-	weaker []string // see WeakenedBy
+	Weaker []string // see WeakenedBy
 }
 
 // Variable declares an observed value, which the context's controller publishes.
@@ -103,7 +103,7 @@ func (s *Schema) Annotate(declared *Schema) {
 	s.Traits = declared.Traits
 	for i := range s.Settings {
 		s.Settings[i].Means = declared.Settings[i].Means
-		s.Settings[i].weaker = declared.Settings[i].weaker
+		s.Settings[i].Weaker = declared.Settings[i].Weaker
 	}
 }
 

@@ -40,14 +40,14 @@ func pigeon() controller.Declaration {
 const ada = "/pigeons/ada"
 
 // startLoft starts a node that knows the kind pigeon, with one that fails.
-func startLoft(t *testing.T) *running {
+func startLoft(t *testing.T, name string) *running {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "node")
-	made, err := Init(t.Context(), dir, "berlin", nil)
+	made, err := Init(t.Context(), dir, name, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := runNodeWith(t, dir, made.Password, func(*config.Config) {}, func(n *Node) {
+	r := runNodeWith(t, dir, made.Password, func(cfg *config.Config) { cfg.Name = name }, func(n *Node) {
 		if err := n.kinds.Declare([]controller.Declaration{pigeon()}); err != nil {
 			t.Fatal(err)
 		}
@@ -74,7 +74,7 @@ func (r *running) expectLifted(path, warning string) {
 func TestNewKindIsTreatedByItsTraits(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
-	r := startLoft(t)
+	r := startLoft(t, "berlin")
 
 	r.expectREST(r.token, http.MethodGet, "/children/pigeons", "", http.StatusOK, `"status":"warning"`)
 	r.expectREST(r.token, http.MethodGet, "/kinds", "", http.StatusOK, `"sends":"data","stops":"it no longer flies","tenants":false`)
@@ -115,9 +115,9 @@ func TestNewKindIsTreatedByItsTraits(t *testing.T) {
 func TestUnknownKindGetsTheSafeAnswers(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
-	const site = "/sites/berlin"
-	loft, hq := startLoft(t), startCloudNode(t, "hq", nil)
-	linkUp(&linkedNode{Node: loft.Node, t: t}, &linkedNode{Node: hq.Node, t: t}, "berlin", site, "configure")
+	const site = "/sites/hamburg"
+	loft, hq := startLoft(t, "hamburg"), startNode(t)
+	linkUp(&linkedNode{Node: loft.Node, t: t}, &linkedNode{Node: hq.Node, t: t}, "hamburg", site, "configure")
 	waittest.Until(t, "the administrator finds the address", func() bool { return strings.Contains(hq.textAt(site+ada+":detail"), topicWord) })
 	waittest.Until(t, "its status is warning", func() bool {
 		return strings.Contains(hq.bodyOf(hq.token, "/api/v1/children"+site+"/pigeons"), `"status":"warning"`)

@@ -14,7 +14,7 @@ type laterPLC struct{ *plc }
 
 func (laterPLC) Schema() *model.Schema {
 	schema := plcSchema
-	schema.Settings = append(slices.Clip(schema.Settings), model.Setting{Name: "added", Type: model.TypeBool, Right: model.RightConfigure})
+	schema.Settings = append(slices.Clip(schema.Settings), model.Setting{Name: "added", Means: model.Plain, Type: model.TypeBool, Right: model.RightConfigure})
 	return &schema
 }
 

@@ -129,15 +129,15 @@ type everything struct{}
 func (everything) Kind() string { return "everything" }
 
 func (everything) Schema() *model.Schema {
-	s := &model.Schema{Kind: "everything", Variables: []model.Variable{{Name: "nothing", Type: model.TypeBool}}}
+	s := &model.Schema{Kind: "everything", Traits: model.Traits{Tenants: model.Refused}, Variables: []model.Variable{{Name: "nothing", Type: model.TypeBool}}}
 	table := &model.Table{Columns: []model.Column{{Name: "n", Type: model.TypeInt64}, {Name: "s", Type: model.TypeString}}}
 	for _, d := range []model.Value{
 		model.Bool(true), model.Int64(1), model.Float64(2), model.String("x"), model.Bytes([]byte{0}), model.Instant(1e18), model.Duration(time.Minute),
 		model.Ref(model.Address{Path: model.MustPath("/system"), Name: "name"}), model.TableValue(table),
 	} {
 		s.Settings = append(s.Settings,
-			model.Setting{Name: "a_" + d.Type().String(), Type: d.Type(), Default: d, Right: model.RightConfigure},
-			model.Setting{Name: "b_" + d.Type().String(), Type: d.Type(), Right: model.RightConfigure})
+			model.Setting{Name: "a_" + d.Type().String(), Means: model.Plain, Type: d.Type(), Default: d, Right: model.RightConfigure},
+			model.Setting{Name: "b_" + d.Type().String(), Means: model.Plain, Type: d.Type(), Right: model.RightConfigure})
 	}
 	for _, t := range []model.Type{model.TypeString, model.TypeBytes} {
 		s.Settings = append(s.Settings, model.Setting{Name: "secret_" + t.String(), Type: t, Secret: true, Right: model.RightConfigure})
