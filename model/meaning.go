@@ -1,6 +1,9 @@
 package model
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // Meaning says what a setting's value means to the features that cut across kinds, such as moves,
 // undo and displays. Meanings are combined with |. The zero value is undecided, which only a secret
@@ -89,8 +92,14 @@ func (s Setting) WeakenedBy(values ...string) Setting {
 	return s
 }
 
-// Weakens reports whether a change of the setting's value lifts a protection.
-func (s *Setting) Weakens(before, after Value) bool { return s.weakness(after) > s.weakness(before) }
+// Weakens reports whether a change of the setting's value lifts a protection. That of an address does
+// if its scheme loses the s for TLS, as from https to http.
+func (s *Setting) Weakens(before, after Value) bool {
+	was, _, _ := strings.Cut(before.Text(), "://")
+	is, _, isURL := strings.Cut(after.Text(), "://")
+	dropsTLS := isURL && s.Means&(Connects|HoldsAddress) != 0 && strings.EqualFold(was, is+"s")
+	return dropsTLS || s.weakness(after) > s.weakness(before)
+}
 
 func (s *Setting) weakness(v Value) int {
 	isOn, isOff := v.Bool(), v.Equal(Bool(false)) // a switch without a value is neither

@@ -20,8 +20,8 @@ func ParseBool(text string) (value, ok bool) {
 // ParseDuration is time.ParseDuration with two more units at the front: w for 7 days and d for 24
 // hours, as in 90d, 1.5d or 1w2d12h.
 func ParseDuration(text string) (time.Duration, error) {
-	if !strings.ContainsAny(text, "wd") {
-		return time.ParseDuration(text)
+	if d, err := time.ParseDuration(text); err == nil {
+		return d, nil
 	}
 	rest := strings.TrimLeft(text, "+-")
 	hours := text[:len(text)-len(rest)]

@@ -72,6 +72,8 @@ func TestChangesThatLiftProtections(t *testing.T) {
 		{TextOption("client_ca", Safeguard, ""), String("PEM"), Value{}},
 		{Option("insecure", Risk, off, ""), off, on},
 		{TextOption("anonymous_user", Risk, ""), String(""), String("guest")},
+		{TextOption("url", DirectsSecrets, ""), String("https://a.example"), String("http://a.example")},
+		{TextOption("loft", HoldsAddress, ""), String("MQTTS://a.example"), String("mqtt://b.example")},
 		{version, String("3"), String("2c")},
 		{version, String("2c"), String("1")},
 		{Option("retention", Retention, day, ""), day, hour},

@@ -157,7 +157,7 @@ func decodeString(t Type, s string) (Value, error) {
 	case TypeDuration:
 		d, err := ParseDuration(s)
 		if err != nil {
-			return Value{}, wrongForm(t, []byte(s), "a duration like 1.5s, 2m or 1h30m")
+			return Value{}, wrongForm(t, []byte(s), "a duration like 1.5s, 2m or 1h30m, or 7d")
 		}
 		return Duration(d), nil
 	default: // a ref

@@ -152,6 +152,20 @@ func TestUndoWarnsOfWhatItStops(t *testing.T) {
 	r.ok(r.token, "create /reports/daily table", "variables=state", "retention=0s")
 	r.ok(r.token, "set /reports/daily:retention", "24h")
 	r.expectLifted("/reports/daily", "retention becomes 0s, so older data is deleted")
+
+	r.ok(r.token, "create /history/short history-policy", "paths=/devices/**", "retention=1h")
+	r.ok(r.token, "set /history/short:paths", "/devices/web")
+	r.expectLifted("/history/short", "other data gets its retention")
+
+	r.ok(r.token, "create /rules/noise processor", `when=name == "noise"`, "drop=true")
+	r.ok(r.token, "set /rules/noise:enabled", "false")
+	r.expectLifted("/rules/noise", "drop applies again")
+
+	r.ok(r.token, "create /devices/pump plant", "type=pump")
+	r.ok(r.token, "create /alerts/fast alert", "watch=/devices/pump:speed", "when=value > 1")
+	r.ok(r.token, "remove /alerts/fast")
+	r.ok(r.token, "move /devices/pump /devices/well")
+	r.expectLifted("/alerts/fast", "watch names /devices/pump, which does not exist now")
 }
 
 func TestDurationsInSettingsTakeDays(t *testing.T) {

@@ -44,7 +44,7 @@ func (p *parser) heartbeat(n *yaml.Node) time.Duration {
 	if !ok {
 		return 0
 	}
-	beat, err := time.ParseDuration(text)
+	beat, err := model.ParseDuration(text)
 	if err != nil {
 		p.Add(yamlfile.MarkOf(n), "write it like 10s or 1m", "the beat is %.80q", text)
 		return 0

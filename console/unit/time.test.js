@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { followZone, fromLocalInput, localDate, timeTicks, toLocalInput } from '../src/format/time';
+import { followZone, fromLocalInput, localDate, parseDuration, timeTicks, toLocalInput } from '../src/format/time';
 
 test('times convert and axes are marked across changes of the clocks', () => {
   const at = Date.parse;
@@ -27,4 +27,8 @@ test('times convert and axes are marked across changes of the clocks', () => {
   } finally {
     followZone(() => undefined);
   }
+});
+
+test('durations take weeks and days, as the node does', () => {
+  expect(parseDuration('1w2d1h')).toBe((9 * 24 + 1) * 3_600_000);
 });

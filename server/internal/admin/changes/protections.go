@@ -28,6 +28,8 @@ func lifted(st *step) (lifts []string) {
 		lifts = liftedByRemoval(st)
 	case st.declared.Traits.Stops == model.StopsSilencing:
 		lifts = append(lifts, "it silences what it covers")
+	case st.present != nil && !wasEnabled && st.isEnabled():
+		lifts = liftedByEnabling(st)
 	}
 
 	for _, it := range st.Items {
@@ -44,9 +46,37 @@ func lifted(st *step) (lifts []string) {
 			lifts = append(lifts, fmt.Sprintf("%s becomes %s, so older data may be deleted", it.Name, after))
 		case setting.Shortens(before, after):
 			lifts = append(lifts, fmt.Sprintf("%s becomes %s, so older data is deleted", it.Name, after))
+		case st.present != nil && st.selects(setting):
+			lifts = append(lifts, st.reselected(it.Name))
 		}
 	}
 	return lifts
+}
+
+// liftedByEnabling names the weak settings that take effect again when a step enables its context.
+func liftedByEnabling(st *step) (lifts []string) {
+	for i := range st.declared.Settings {
+		s := &st.declared.Settings[i]
+		f := field{Name: s.Name}
+		if _, changed := st.values[f]; !changed && s.Weakens(s.Default, effective(st.schema, f, st.value(f))) {
+			lifts = append(lifts, fmt.Sprintf("%s applies again", s.Name))
+		}
+	}
+	return lifts
+}
+
+// selects reports whether a setting decides which contexts the step's own protects or stores.
+func (st *step) selects(s *model.Setting) bool {
+	namesContexts := s.Means.Has(model.HoldsPaths) && !s.Means.Has(model.HoldsCode) && !s.Means.Has(model.Commands)
+	return namesContexts && st.declared.Traits.Stops.Warning() != ""
+}
+
+// reselected warns of a change to a setting for which selects holds.
+func (st *step) reselected(setting string) string {
+	if st.declared.Traits.Sends == model.SendsNothing && st.declared.Means(model.Retention) {
+		return setting + " changes what it applies to, so other data gets its retention and may be deleted"
+	}
+	return setting + " changes what it applies to"
 }
 
 // canCommand reports whether the step leaves a definition that writes to equipment by itself.

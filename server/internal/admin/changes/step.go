@@ -7,6 +7,7 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/references"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/runas"
 )
@@ -114,6 +115,11 @@ func (p *planner) checkSecrets(st *step) {
 // noteMissing adds a note if a step restores a reference to a context that is gone.
 func (p *planner) noteMissing(st *step) {
 	for _, it := range st.Items {
+		if form, holdsPaths := references.FormOf(st.declared, it.Name); holdsPaths && it.Sort == "" {
+			if path := form.Missing(it.New.Text(), p.willExist); path != "" {
+				st.Notes = append(st.Notes, it.Name+" names "+path+", which does not exist now")
+			}
+		}
 		to, isRef := it.New.Ref()
 		if _, there := p.cfg.Tree.Lookup(to.Path); !isRef || there {
 			continue
@@ -122,6 +128,11 @@ func (p *planner) noteMissing(st *step) {
 			st.Notes = append(st.Notes, it.Name+" refers to a context that no longer exists")
 		}
 	}
+}
+
+// willExist reports whether a context that the caller sees is at or below a path after the undo.
+func (p *planner) willExist(path model.Path) bool {
+	return p.seesContext(path) || slices.ContainsFunc(p.steps, func(other *step) bool { return other.exists && path.Contains(other.Path) })
 }
 
 // editOf returns the edit for a step's row. value gives what each item is set to.

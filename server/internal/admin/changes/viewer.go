@@ -98,14 +98,19 @@ func containsAny(roots []model.Path, path model.Path) bool {
 }
 
 // seesAny reports whether the caller sees anything at or below a path, or would see what is put there.
-func (v *viewer) seesAny(path model.Path) (found bool) {
+func (v *viewer) seesAny(path model.Path) bool {
+	_, exists := v.cfg.Tree.Lookup(path)
+	return v.seesContext(path) || !exists && v.has(access.Entity{Path: path}, model.RightView)
+}
+
+// seesContext reports whether the caller sees a context at or below a path.
+func (v *viewer) seesContext(path model.Path) (found bool) {
 	mayMatch := func(at model.Path) bool { return v.decider.MayMatchBelow(v.who, at) }
 	v.cfg.Tree.Walk(path, mayMatch, func(c *tree.Context) bool {
 		found = v.has(access.Entity{Path: c.Path, Kind: c.Schema.Kind}, model.RightView)
 		return !found
 	})
-	_, exists := v.cfg.Tree.Lookup(path)
-	return found || !exists && v.has(access.Entity{Path: path}, model.RightView)
+	return found
 }
 
 // rowOf returns a change of this node as the caller may see it, with untruncated values, and whether it

@@ -31,3 +31,14 @@ func Dangling(in controller.View, condition string) (path string) {
 	}
 	return path
 }
+
+// Missing returns the first path without a wildcard in a setting's text that does not exist, or "".
+// It passes over code, whose quoted texts need not be paths.
+func (f Form) Missing(text string, exists func(model.Path) bool) string {
+	for _, s := range f.selectors(text) {
+		if path, err := model.ParsePath(s.text); err == nil && !f.code && !exists(path) {
+			return s.text
+		}
+	}
+	return ""
+}

@@ -96,7 +96,7 @@ var schema = &model.Schema{
 		model.Option("max_devices", model.Plain, model.Int64(10_000), "Maximum number of topics, devices with a profile and Sparkplug edge nodes in the tree, 1 to 100000."),
 		model.Option("max_packet", model.Plain, model.Int64(8<<20), "Maximum size of a packet in bytes, 1024 to 16777216."),
 		model.Option(settingMaxQueued, model.Plain, model.Int64(100_000), "Maximum number of messages that wait for one client, 1 to 1000000. Beyond it, its session ends."),
-		model.Option("max_queued_bytes", model.Plain, model.Int64(128<<20), "Maximum size of the messages that wait for all clients together, 1 MiB to 1 GiB. Beyond it, the session with the largest queue ends."),
+		model.Option("max_queued_bytes", model.Retention, model.Int64(128<<20), "Maximum size of the messages that wait for all clients together, 1 MiB to 1 GiB. Beyond it, the session with the largest queue ends."),
 		model.Option("fit_memory", model.Plain, model.Bool(true), "Lower max_queued_bytes and the limit of retained messages to what the node's memory limit allows, so that a queue cannot get the node killed."),
 		model.Option("session_expiry", model.Retention, model.Duration(24*time.Hour), "How long a persistent session waits for its client, 1 second to 365 days. MQTT 5 clients can ask for less."),
 	},

@@ -32,7 +32,7 @@ var remoteWriteSchema = func() model.Schema {
 		Kind: kindRemoteWrite, Settings: settings, Variables: slices.Concat(jobVariables, senderVariables),
 		Description: "Sends the recorded numbers of own and mounted variables to a store that accepts Prometheus remote write.",
 		Traits: model.Traits{
-			Status: model.ByServiceState, Sends: model.SendsData, Stops: stopsHistory,
+			Status: model.ByServiceState, Sends: model.SendsData, Stops: "history is no longer sent by it",
 			Tenants: model.Refused, Displays: model.ShowsState, Undo: model.Allowed,
 		},
 		Form: remoteWriteForm,

@@ -27,7 +27,7 @@ var Root = model.MustPath("/incident-policies")
 var Schema = model.Schema{
 	Kind: Kind, Description: "Opens incidents for alerts, and groups those that belong together.",
 	Traits: model.Traits{
-		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "its notifications are no longer sent",
+		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "its incidents are no longer opened",
 		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
 		Alerting: true,
 	},
@@ -84,7 +84,7 @@ func New(path model.Path, get func(string) model.Value) (p *Policy, err error) {
 		return nil, invalid.In("severity", err)
 	}
 	for name, into := range map[string]*[]model.Pattern{"paths": &p.paths, "definitions": &p.definitions} {
-		if *into, err = subtrees(trimmed(name)); err != nil {
+		if *into, err = subtrees(name, trimmed(name)); err != nil {
 			return nil, invalid.In(name, err)
 		}
 	}
@@ -132,18 +132,14 @@ func checkField(setting, field string, known []string) error {
 }
 
 // subtrees reads a list of patterns. One without a wildcard includes all below it, as in a route.
-func subtrees(list string) (patterns []model.Pattern, err error) {
-	for _, item := range controller.SplitList(list) {
-		pattern, err := model.ParsePattern(item)
-		if err == nil && !strings.Contains(item, "*") {
-			pattern, err = model.ParsePattern(strings.TrimSuffix(item, "/") + "/**")
+func subtrees(setting, list string) ([]model.Pattern, error) {
+	patterns, err := controller.ParsePatterns(setting, list)
+	for i := 0; i < len(patterns) && err == nil; i++ {
+		if text := patterns[i].String(); !strings.Contains(text, "*") {
+			patterns[i], err = model.ParsePattern(strings.TrimSuffix(text, "/") + "/**")
 		}
-		if err != nil {
-			return nil, err
-		}
-		patterns = append(patterns, pattern)
 	}
-	return patterns, nil
+	return patterns, err
 }
 
 func selects(patterns []model.Pattern, path model.Path) bool {
