@@ -24,12 +24,10 @@ const (
 // CertificateSettings returns those settings, for the schema of a driver that uses TLS.
 func CertificateSettings() []model.Setting {
 	return []model.Setting{
-		{Name: SettingCA, Means: model.DirectsSecrets, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
-			Description: "Trusted CA certificates for the server, as PEM text. Empty uses the system's CAs."},
-		{Name: SettingServerName, Means: model.DirectsSecrets, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
-			Description: "Server name to send as SNI and to verify in the certificate. Empty uses the host name."},
-		{Name: SettingInsecureSkipVerify, Means: model.DirectsSecrets | model.Risk, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
-			Description: "Accept any server certificate, which lets anyone on the network path impersonate the server. certificate_check then shows skipped."},
+		model.Option(SettingCA, model.DirectsSecrets, model.String(""), "Trusted CA certificates for the server, as PEM text. Empty uses the system's CAs."),
+		model.Option(SettingServerName, model.DirectsSecrets, model.String(""), "Server name to send as SNI and to verify in the certificate. Empty uses the host name."),
+		model.Option(SettingInsecureSkipVerify, model.DirectsSecrets|model.Risk, model.Bool(false),
+			"Accept any server certificate, which lets anyone on the network path impersonate the server. certificate_check then shows skipped."),
 		LegacyTLSSetting(),
 	}
 }

@@ -26,10 +26,7 @@ var CertificateChecks = func() FixedChecks {
 const SettingWatchProcesses = "watch_processes"
 
 // WatchProcessesSetting declares that setting.
-var WatchProcessesSetting = model.Setting{
-	Name: SettingWatchProcesses, Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
-	Description: "Comma-separated names of up to 100 programs that must be running, such as \"sshd,postgres\".",
-}
+var WatchProcessesSetting = model.Option(SettingWatchProcesses, model.Plain, model.String(""), "Comma-separated names of up to 100 programs that must be running, such as \"sshd,postgres\".")
 
 const (
 	maxWatched     = 100

@@ -68,14 +68,10 @@ var commonVariables = []model.Variable{
 func Complete(own *model.Schema) *model.Schema {
 	s := *own
 	s.Settings = slices.Concat(own.Settings, slices.DeleteFunc([]model.Setting{
-		{Name: SettingPollInterval, Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(DefaultPollInterval), Right: model.RightConfigure,
-			Description: "Interval between scheduled polls, 10ms to 720h."},
-		{Name: SettingTimeout, Means: model.Connects, Type: model.TypeDuration, Default: model.Duration(DefaultTimeout), Right: model.RightConfigure,
-			Description: "Timeout of a poll, 1ms to 10m. After it, the device counts as not responding."},
-		{Name: SettingEnabled, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
-			Description: "Set to false to stop polls and calls. The last values stay readable."},
-		{Name: SettingParent, Means: model.Connects, Type: model.TypeRef, Right: model.RightConfigure,
-			Description: "Device of this node through which this one is reached. This device is suspended while its parent has failed or does not respond."},
+		model.Option(SettingPollInterval, model.Plain, model.Duration(DefaultPollInterval), "Interval between scheduled polls, 10ms to 720h."),
+		model.Option(SettingTimeout, model.Connects, model.Duration(DefaultTimeout), "Timeout of a poll, 1ms to 10m. After it, the device counts as not responding."),
+		model.Option(SettingEnabled, model.Plain, model.Bool(true), "Set to false to stop polls and calls. The last values stay readable."),
+		model.EmptyOption(SettingParent, model.Connects, model.TypeRef, "Device of this node through which this one is reached. This device is suspended while its parent has failed or does not respond."),
 	}, func(common model.Setting) bool {
 		return (common.Name == SettingPollInterval || common.Name == SettingTimeout) && own.SettingIndex(common.Name) >= 0
 	}))

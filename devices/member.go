@@ -6,7 +6,5 @@ import "banyan/model"
 const SettingMember = "member"
 
 // MemberSetting declares it. A driver with this setting runs only while that member is the leader.
-var MemberSetting = model.Setting{
-	Name: SettingMember, Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister,
-	Description: "In a failover cluster, the member whose machine is read; empty for the oldest member. The device runs only while that member is the leader.",
-}
+var MemberSetting = model.Option(SettingMember, model.Plain, model.String(""),
+	"In a failover cluster, the member whose machine is read; empty for the oldest member. The device runs only while that member is the leader.").ForAdministrators()

@@ -16,22 +16,17 @@ const (
 
 // LegacyTLSSetting declares the setting that allows obsolete TLS versions and cipher suites.
 func LegacyTLSSetting() model.Setting {
-	return model.Setting{
-		Name: SettingLegacyTLS, Means: model.DirectsSecrets | model.Risk, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
-		Description: "Also offer TLS 1.0 and 1.1, RSA key exchange and 3DES. They are weak, but some old equipment supports nothing else.",
-	}
+	return model.Option(SettingLegacyTLS, model.DirectsSecrets|model.Risk, model.Bool(false),
+		"Also offer TLS 1.0 and 1.1, RSA key exchange and 3DES. They are weak, but some old equipment supports nothing else.")
 }
 
 // ClientTLSSettings are the settings that ClientTLS reads, apart from ca and server_name, which a
 // driver declares itself.
 func ClientTLSSettings() []model.Setting {
 	return []model.Setting{
-		{Name: SettingClientCertificate, Means: model.Connects, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
-			Description: "Client certificate and its chain, as PEM text, for servers that request one."},
-		{Name: SettingClientKey, Type: model.TypeString, Secret: true, Right: model.RightConfigure,
-			Description: "PEM text of the client certificate's private key, not encrypted."},
-		{Name: SettingInsecureSkipVerify, Means: model.DirectsSecrets | model.Risk, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
-			Description: "Accept any server certificate, which lets anyone on the network path impersonate the server."},
+		model.Option(SettingClientCertificate, model.Connects, model.String(""), "Client certificate and its chain, as PEM text, for servers that request one."),
+		model.SecretOption(SettingClientKey, "PEM text of the client certificate's private key, not encrypted."),
+		model.Option(SettingInsecureSkipVerify, model.DirectsSecrets|model.Risk, model.Bool(false), "Accept any server certificate, which lets anyone on the network path impersonate the server."),
 		LegacyTLSSetting(),
 	}
 }

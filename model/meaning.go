@@ -75,23 +75,6 @@ const (
 // Has reports whether m includes all of another meaning.
 func (m Meaning) Has(other Meaning) bool { return m&other == other }
 
-// Option declares a setting that needs the right configure, and has the type of its default.
-func Option(name string, means Meaning, standard Value, description string) Setting {
-	return Setting{Name: name, Means: means, Type: standard.Type(), Default: standard, Right: RightConfigure, Description: description}
-}
-
-// TextOption declares a text setting that needs the right configure, and has no default.
-func TextOption(name string, means Meaning, description string) Setting {
-	return Setting{Name: name, Means: means, Type: TypeString, Right: RightConfigure, Description: description}
-}
-
-// WeakenedBy returns the setting with the values that protect less than its others, the weakest last.
-func (s Setting) WeakenedBy(values ...string) Setting {
-	s.Means |= Safeguard
-	s.Weaker = values
-	return s
-}
-
 // Weakens reports whether a change of the setting's value lifts a protection. That of an address does
 // if its scheme loses the s for TLS, as from https to http.
 func (s *Setting) Weakens(before, after Value) bool {

@@ -28,27 +28,22 @@ const (
 	eventRefused = "rejected"
 )
 
-func textSetting(name string, means model.Meaning, defaultText, description string) model.Setting {
-	return model.Setting{Name: name, Means: means, Type: model.TypeString, Default: model.String(defaultText), Right: model.RightConfigure, Description: description}
-}
-
 var schema = &model.Schema{
 	Kind: Kind, Description: "Consumes a queue of an AMQP 0-9-1 broker, such as RabbitMQ.",
 	Traits: model.Traits{Tenants: model.Refused, Summaries: []string{"last_refused_message"}, OptionalParts: true, Pushed: true},
 	Form:   form,
 	Settings: slices.Concat([]model.Setting{
-		{Name: "url", Means: model.DirectsSecrets, Type: model.TypeString, Right: model.RightConfigure, Description: "The broker: amqp://HOST:PORT/VHOST, or amqps:// for TLS."},
-		{Name: "queue", Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "The queue to consume."},
-		textSetting("user", model.Connects, "", "The user name; empty to sign in with the client certificate."),
-		{Name: "password", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "The user's password."},
-		textSetting("store_as", model.Plain, "events", "What messages become: events or values."),
-		textSetting("exchange", model.Plain, "", "If set, the queue is declared as durable and bound to this exchange."),
-		textSetting("routing_keys", model.Plain, "#", "Comma-separated binding keys for exchange."),
-		textSetting(devices.SettingProfile, model.Plain, "", "For values: the device profile. Without one, each routing key becomes a context."),
+		model.TextOption("url", model.DirectsSecrets, "The broker: amqp://HOST:PORT/VHOST, or amqps:// for TLS."),
+		model.TextOption("queue", model.Plain, "The queue to consume."),
+		model.Option("user", model.Connects, model.String(""), "The user name; empty to sign in with the client certificate."),
+		model.SecretOption("password", "The user's password."),
+		model.Option("store_as", model.Plain, model.String("events"), "What messages become: events or values."),
+		model.Option("exchange", model.Plain, model.String(""), "If set, the queue is declared as durable and bound to this exchange."),
+		model.Option("routing_keys", model.Plain, model.String("#"), "Comma-separated binding keys for exchange."),
+		model.Option(devices.SettingProfile, model.Plain, model.String(""), "For values: the device profile. Without one, each routing key becomes a context."),
 		mapping.FormatSetting,
-		{Name: "stale_after", Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(5 * time.Minute), Right: model.RightConfigure,
-			Description: "For values: how long a value stays good without a new message. 0s means forever."},
-		textSetting(devices.SettingCA, model.DirectsSecrets, "", "Trusted CA certificates for the broker, as PEM text. Empty uses the system's CAs."),
+		model.Option("stale_after", model.Plain, model.Duration(5*time.Minute), "For values: how long a value stays good without a new message. 0s means forever."),
+		model.Option(devices.SettingCA, model.DirectsSecrets, model.String(""), "Trusted CA certificates for the broker, as PEM text. Empty uses the system's CAs."),
 	}, devices.ClientTLSSettings()),
 	Variables: []model.Variable{
 		variableMessages:    {Name: "messages", Type: model.TypeInt64, Description: "Messages consumed since the device was started."},

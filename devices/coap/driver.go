@@ -32,24 +32,19 @@ const (
 	functionForget
 )
 
-func textSetting(name string, means model.Meaning, description string) model.Setting {
-	return model.Setting{Name: name, Means: means, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: description}
-}
-
 var schema = &model.Schema{
 	Kind: Kind, Description: "A CoAP device, over UDP or DTLS.",
 	Traits: model.Traits{Tenants: model.Refused, Summaries: []string{"unreadable"}, OptionalParts: true},
 	Form:   form,
 	Settings: slices.Concat([]model.Setting{
-		{Name: "url", Means: model.DirectsSecrets, Type: model.TypeString, Right: model.RightConfigure, Description: "The device: coap://HOST:PORT, or coaps://HOST:PORT for DTLS."},
-		textSetting("resources", model.Plain, "Without a profile: paths like /sensors/temp, separated by commas. Each becomes a context."),
-		textSetting(devices.SettingProfile, model.Plain, "The device profile: which resources are points."),
+		model.TextOption("url", model.DirectsSecrets, "The device: coap://HOST:PORT, or coaps://HOST:PORT for DTLS."),
+		model.Option("resources", model.Plain, model.String(""), "Without a profile: paths like /sensors/temp, separated by commas. Each becomes a context."),
+		model.Option(devices.SettingProfile, model.Plain, model.String(""), "The device profile: which resources are points."),
 		mapping.FormatSetting,
-		{Name: "observe", Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
-			Description: "Whether the device is asked to report changes between polls."},
-		textSetting("psk_identity", model.Connects, "For DTLS with a pre-shared key: the client's identity."),
-		{Name: "psk", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "The pre-shared key, as text or as hex:0a1b2c."},
-		textSetting(devices.SettingCA, model.DirectsSecrets, "For DTLS with certificates: trusted CA certificates, as PEM text. Empty uses the system's CAs."),
+		model.Option("observe", model.Plain, model.Bool(true), "Whether the device is asked to report changes between polls."),
+		model.Option("psk_identity", model.Connects, model.String(""), "For DTLS with a pre-shared key: the client's identity."),
+		model.SecretOption("psk", "The pre-shared key, as text or as hex:0a1b2c."),
+		model.Option(devices.SettingCA, model.DirectsSecrets, model.String(""), "For DTLS with certificates: trusted CA certificates, as PEM text. Empty uses the system's CAs."),
 	}, slices.DeleteFunc(devices.ClientTLSSettings(), func(s model.Setting) bool { return s.Name == devices.SettingLegacyTLS })),
 	Variables: []model.Variable{
 		variableObserved:      {Name: "observed", Type: model.TypeInt64, Description: "How many resources report their changes."},

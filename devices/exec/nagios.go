@@ -58,10 +58,8 @@ var nagiosSchema = &model.Schema{
 		local("environment", model.Plain, "Environment variables, one NAME=value per line. The node adds PATH, HOME, TMPDIR and LANG, and passes on none of its own.", false),
 		local("secret_environment", model.Plain, "Environment variables with secret values, one NAME=value per line.", true),
 		// The usual defaults would kill a plugin before its own timeout of 10 s lets it say what is wrong.
-		{Name: devices.SettingPollInterval, Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(time.Minute), Right: model.RightConfigure,
-			Description: "Interval between runs of the plugin, 10ms to 720h."},
-		{Name: devices.SettingTimeout, Means: model.Connects, Type: model.TypeDuration, Default: model.Duration(time.Minute), Right: model.RightConfigure,
-			Description: "Time after which the plugin is killed and the check is critical, 1ms to 10m."},
+		model.Option(devices.SettingPollInterval, model.Plain, model.Duration(time.Minute), "Interval between runs of the plugin, 10ms to 720h."),
+		model.Option(devices.SettingTimeout, model.Connects, model.Duration(time.Minute), "Time after which the plugin is killed and the check is critical, 1ms to 10m."),
 	},
 	Variables: []model.Variable{
 		pluginStatus:     {Name: "status", Type: model.TypeString, Description: "State of the check: ok, warning, critical or unknown."},

@@ -32,8 +32,8 @@ var schema = &model.Schema{
 		local("arguments", model.Plain, "Arguments of the program, one per line. There is no shell expansion.", false),
 		local("environment", model.Plain, "Environment variables, one NAME=value per line. The node adds PATH, HOME, TMPDIR and LANG, and passes on none of its own.", false),
 		local("secret_environment", model.Plain, "Environment variables with secret values, one NAME=value per line.", true),
-		{Name: "points", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
-			Description: "Values that the program prints, one \"name:type\" or \"name:type:unit\" per line. The types are bool, int64, float64, string, duration and time."},
+		model.Option("points", model.Plain, model.String(""),
+			"Values that the program prints, one \"name:type\" or \"name:type:unit\" per line. The types are bool, int64, float64, string, duration and time."),
 	},
 	Variables: []model.Variable{
 		variableExitCode: {Name: "exit_code", Type: model.TypeInt64, Description: "Exit code of the program: 0 for success, or -1 if a signal ended it."},

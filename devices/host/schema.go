@@ -36,11 +36,11 @@ var schema = &model.Schema{
 	Traits:      model.Traits{Tenants: model.Refused},
 	Form:        form,
 	Settings: []model.Setting{
-		{Name: "disks", Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "Show a child for each local disk, below disks."},
-		{Name: "interfaces", Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "Show a child for each network interface, below interfaces."},
+		model.Option("disks", model.Plain, model.Bool(true), "Show a child for each local disk, below disks."),
+		model.Option("interfaces", model.Plain, model.Bool(true), "Show a child for each network interface, below interfaces."),
 		devices.MemberSetting,
 		devices.WatchProcessesSetting,
-		{Name: "systemd", Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "Show a child for each failed systemd unit, below systemd_units."},
+		model.Option("systemd", model.Plain, model.Bool(true), "Show a child for each failed systemd unit, below systemd_units."),
 	},
 	Variables: []model.Variable{
 		variableCPUPercent:        {Name: "cpu_percent", Type: model.TypeFloat64, Unit: "%", Description: "CPU utilization of all cores since the last poll."},

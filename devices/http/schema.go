@@ -46,27 +46,27 @@ var schema = &model.Schema{
 	Traits:      model.Traits{Tenants: model.Allowed, Summaries: []string{"unreadable"}, OptionalParts: true, Testable: true},
 	Form:        form,
 	Settings: slices.Concat([]model.Setting{
-		configure("url", model.DirectsSecrets, model.String(""), "", "URL to request, beginning with http:// or https://, without a user name or password."),
-		configure("method", model.Plain, model.String("GET"), "", "HTTP method: GET, HEAD, POST, PUT, PATCH, DELETE or OPTIONS."),
-		configure("body", model.Plain, model.String(""), "", "Request body, at most 64 KiB."),
-		configure("headers", model.DirectsSecrets, model.String(""), "", "Request headers, one \"Name: value\" per line. Put headers with secrets in secret_headers."),
-		secret("secret_headers", "Header fields with secrets, such as \"Authorization: Bearer ...\", one in each line."),
-		configure("username", model.Connects, model.String(""), "", "User name for basic or digest authentication; empty for none."),
-		secret("password", "Password for basic or digest authentication."),
-		configure("expected_status", model.Plain, model.String("200-399"), "", "Accepted status codes, as comma-separated numbers and ranges like 200,204,300-399."),
-		configure("body_contains", model.Plain, model.String(""), "", "Text that has to be in the body."),
-		configure("body_pattern", model.Plain, model.String(""), "", "RE2 regular expression that has to match the body."),
-		configure("body_excludes", model.Plain, model.String(""), "", "Text that must not be in the body, such as an error message."),
-		configure("quote_errors", model.Risk, model.Bool(false), "", "Whether last_error, and so the alert, quotes the beginning of an error page. A device that sends credentials never does."),
-		configure("max_body", model.Plain, model.Int64(1<<20), "B", "Maximum number of body bytes to read, 0 to 4194304. The rest is ignored."),
-		configure("max_redirects", model.Plain, model.Int64(5), "", "Maximum number of redirects to follow, 0 to 20. With 0, the redirect itself is the response."),
-		configure("http2", model.Connects, model.Bool(true), "", "Whether HTTP/2 is offered, over TLS."),
-		configure("keep_alive", model.Plain, model.Bool(false), "", "Whether the connection is kept for the next poll, which then has no connect and TLS times of its own."),
-		configure("proxy", model.DirectsSecrets, model.String(""), "", "Proxy URL, like http://proxy.example.org:3128. The word environment uses the node's proxy environment variables. Empty connects directly."),
-		configure("proxy_username", model.Connects, model.String(""), "", "User name for the proxy; empty for none."),
-		secret("proxy_password", "Password for the proxy."),
+		model.Option("url", model.DirectsSecrets, model.String(""), "URL to request, beginning with http:// or https://, without a user name or password."),
+		model.Option("method", model.Plain, model.String("GET"), "HTTP method: GET, HEAD, POST, PUT, PATCH, DELETE or OPTIONS."),
+		model.Option("body", model.Plain, model.String(""), "Request body, at most 64 KiB."),
+		model.Option("headers", model.DirectsSecrets, model.String(""), "Request headers, one \"Name: value\" per line. Put headers with secrets in secret_headers."),
+		model.SecretOption("secret_headers", "Header fields with secrets, such as \"Authorization: Bearer ...\", one in each line."),
+		model.Option("username", model.Connects, model.String(""), "User name for basic or digest authentication; empty for none."),
+		model.SecretOption("password", "Password for basic or digest authentication."),
+		model.Option("expected_status", model.Plain, model.String("200-399"), "Accepted status codes, as comma-separated numbers and ranges like 200,204,300-399."),
+		model.Option("body_contains", model.Plain, model.String(""), "Text that has to be in the body."),
+		model.Option("body_pattern", model.Plain, model.String(""), "RE2 regular expression that has to match the body."),
+		model.Option("body_excludes", model.Plain, model.String(""), "Text that must not be in the body, such as an error message."),
+		model.Option("quote_errors", model.Risk, model.Bool(false), "Whether last_error, and so the alert, quotes the beginning of an error page. A device that sends credentials never does."),
+		model.Option("max_body", model.Plain, model.Int64(1<<20), "Maximum number of body bytes to read, 0 to 4194304. The rest is ignored.").In("B"),
+		model.Option("max_redirects", model.Plain, model.Int64(5), "Maximum number of redirects to follow, 0 to 20. With 0, the redirect itself is the response."),
+		model.Option("http2", model.Connects, model.Bool(true), "Whether HTTP/2 is offered, over TLS."),
+		model.Option("keep_alive", model.Plain, model.Bool(false), "Whether the connection is kept for the next poll, which then has no connect and TLS times of its own."),
+		model.Option("proxy", model.DirectsSecrets, model.String(""), "Proxy URL, like http://proxy.example.org:3128. The word environment uses the node's proxy environment variables. Empty connects directly."),
+		model.Option("proxy_username", model.Connects, model.String(""), "User name for the proxy; empty for none."),
+		model.SecretOption("proxy_password", "Password for the proxy."),
 	}, devices.CertificateSettings(), []model.Setting{
-		configure(devices.SettingProfile, model.Plain, model.String(""), "", "Device profile, which maps a JSON body to points and tables; empty for none."),
+		model.Option(devices.SettingProfile, model.Plain, model.String(""), "Device profile, which maps a JSON body to points and tables; empty for none."),
 	}),
 	Variables: slices.Concat([]model.Variable{
 		variableStatus:        {Name: "status", Type: model.TypeInt64, Description: "HTTP status code of the final response."},
@@ -86,12 +86,4 @@ var schema = &model.Schema{
 	}, devices.CertificateVariables(), []model.Variable{
 		{Name: "unreadable", Type: model.TypeString, Description: "Points and tables of the profile that the last poll could not read, and why."},
 	}, devices.FirstExpiryVariables()),
-}
-
-func configure(name string, means model.Meaning, defaultValue model.Value, unit, description string) model.Setting {
-	return model.Setting{Name: name, Means: means, Type: defaultValue.Type(), Unit: unit, Description: description, Default: defaultValue, Right: model.RightConfigure}
-}
-
-func secret(name, description string) model.Setting {
-	return model.Setting{Name: name, Type: model.TypeString, Description: description, Secret: true, Right: model.RightConfigure}
 }

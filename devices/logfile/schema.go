@@ -67,8 +67,7 @@ var schema = &model.Schema{
 	Traits:      model.Traits{Tenants: model.Refused},
 	Form:        form,
 	Settings: []model.Setting{
-		{Name: "path", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister, Local: true,
-			Description: "Absolute path of the file. A * in the file name matches up to 100 files."},
+		model.Option("path", model.Plain, model.String(""), "Absolute path of the file. A * in the file name matches up to 100 files.").AtItsNode(),
 		model.Option("format", model.Plain, model.String(formatAuto), "Line format: auto (detects the common formats), line, syslog, apache, json or pattern."),
 		model.Option("pattern", model.Plain, model.String(""), "For the format pattern: a regular expression (RE2) whose groups time, severity, source and message have that meaning; other named groups become fields."),
 		model.Option("time_layout", model.Plain, model.String(""), "Format of the pattern's time group, as a Go layout like \"02.01.2006 15:04:05\". Empty accepts ISO 8601 and Unix times."),

@@ -93,10 +93,9 @@ var schema = &model.Schema{
 	Traits:      model.Traits{Tenants: model.Allowed, Testable: true},
 	Form:        form,
 	Settings: append([]model.Setting{
-		{Name: "address", Means: model.Connects, Type: model.TypeString, Right: model.RightConfigure, Description: "HOST or HOST:PORT. The default port is 502."},
-		{Name: "unit", Means: model.Connects, Type: model.TypeInt64, Default: model.Int64(1), Right: model.RightConfigure,
-			Description: "Unit identifier, 0 to 255. It selects a device behind a gateway; most other devices ignore it."},
-		{Name: "profile", Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "Device profile, which defines the registers and their meaning."},
+		model.TextOption("address", model.Connects, "HOST or HOST:PORT. The default port is 502."),
+		model.Option("unit", model.Connects, model.Int64(1), "Unit identifier, 0 to 255. It selects a device behind a gateway; most other devices ignore it."),
+		model.TextOption("profile", model.Plain, "Device profile, which defines the registers and their meaning."),
 	}, connectionSettings...),
 	Variables: []model.Variable{
 		variableRequests:   {Name: "requests", Type: model.TypeInt64, Description: "Requests that were sent since the device was started."},

@@ -15,8 +15,7 @@ const maxDelay = time.Minute
 // one, so these avoid names that meters have registers for, such as baud_rate and parity.
 var connectionSettings = []model.Setting{
 	model.Option("framing", model.Connects, model.String("tcp"), "tcp for Modbus TCP, or rtu for a serial server that passes RTU frames through TCP unchanged."),
-	{Name: "serial_device", Means: model.Connects, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister, Local: true,
-		Description: "Instead of address: the serial port for Modbus RTU, like /dev/ttyUSB0."},
+	model.Option("serial_device", model.Connects, model.String(""), "Instead of address: the serial port for Modbus RTU, like /dev/ttyUSB0.").AtItsNode(),
 	model.Option("serial_parameters", model.Connects, model.String("19200 8E1"), "Baud rate, data bits, parity (N, E or O) and stop bits of the serial port."),
 	model.Option("connect_delay", model.Connects, model.Duration(0), "Time between connecting and the first request, for devices that lose what comes earlier."),
 	model.Option("request_pause", model.Connects, model.Duration(0), "Minimum time between a response and the next request."),

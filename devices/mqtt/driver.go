@@ -58,10 +58,8 @@ const (
 )
 
 // StrictSetting declares command.SettingStrict for the driver and for the broker.
-var StrictSetting = model.Setting{
-	Name: command.SettingStrict, Means: model.Safeguard, Type: model.TypeBool, Right: model.RightConfigure,
-	Description: "Unless this is false, a value outside the limits that a device declares is refused. True also refuses a command that the device is expected to ignore.",
-}
+var StrictSetting = model.EmptyOption(command.SettingStrict, model.Safeguard, model.TypeBool,
+	"Unless this is false, a value outside the limits that a device declares is refused. True also refuses a command that the device is expected to ignore.")
 
 var schema = &model.Schema{
 	Kind:        Kind,
@@ -69,33 +67,23 @@ var schema = &model.Schema{
 	Traits:      model.Traits{Tenants: model.Allowed, Summaries: []string{"last_refused_message"}, OptionalParts: true, Pushed: true},
 	Form:        form,
 	Settings: slices.Concat([]model.Setting{
-		{Name: "url", Means: model.DirectsSecrets, Type: model.TypeString, Right: model.RightConfigure, Description: "The broker: mqtt://HOST:PORT, mqtts:// for TLS, ws:// or wss:// for WebSocket; the default ports are 1883, 8883, 80 and 443."},
-		{Name: "client_id", Means: model.Connects, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
-			Description: "MQTT client ID. Empty generates a random one."},
-		{Name: "user", Means: model.Connects, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: "User name for the broker, if it requires one."},
-		{Name: "password", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "Password for the broker."},
-		{Name: "ca", Means: model.DirectsSecrets, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
-			Description: "Trusted CA certificates for the broker, as PEM text. Empty uses the system's CAs."},
-		{Name: "profile", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: "Device profile, which maps topics to points."},
-		{Name: "topics", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
-			Description: "Without a profile: comma-separated topic filters, which can use the wildcards + and #. Each topic becomes a context."},
-		{Name: "max_topics", Means: model.Plain, Type: model.TypeInt64, Default: model.Int64(1000), Right: model.RightConfigure, Description: "Maximum number of topics or table rows, 1 to 20000."},
-		{Name: "sparkplug", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
-			Description: "GROUP/EDGE-NODE of a Sparkplug B edge node, in place of a profile and topics."},
-		{Name: "host_id", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
-			Description: "Sparkplug host application ID to announce, for edge nodes that wait for a primary host."},
-		{Name: "mqtt_version", Means: model.Connects, Type: model.TypeString, Default: model.String("auto"), Right: model.RightConfigure,
-			Description: "5, 3.1.1 or 3.1; auto tries 5 and then 3.1.1."},
-		{Name: "discover", Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
-			Description: "With topics: make a variable of each JSON field, and recognize Zigbee2MQTT, Tasmota and Shelly devices."},
-		{Name: SettingSleeping, Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
-			Description: "With discover: devices that are offline between their reports, separated by commas, like garden/#=1h."},
-		{Name: SettingPlainData, Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
-			Description: "With discover: topic filters, separated by commas, whose messages never mean that a device is offline. FILTER:online says so of that field only."},
-		{Name: SettingIgnore, Means: model.Plain, Type: model.TypeString, Default: model.String(DefaultIgnored), Right: model.RightConfigure,
-			Description: "With discover: topic filters, separated by commas, whose messages get no context."},
-		{Name: SettingOperateOutputs, Means: model.Risk, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
-			Description: "With discover: let the right operate set the outputs of Zigbee2MQTT, Tasmota and Shelly devices."},
+		model.TextOption("url", model.DirectsSecrets, "The broker: mqtt://HOST:PORT, mqtts:// for TLS, ws:// or wss:// for WebSocket; the default ports are 1883, 8883, 80 and 443."),
+		model.Option("client_id", model.Connects, model.String(""), "MQTT client ID. Empty generates a random one."),
+		model.Option("user", model.Connects, model.String(""), "User name for the broker, if it requires one."),
+		model.SecretOption("password", "Password for the broker."),
+		model.Option("ca", model.DirectsSecrets, model.String(""), "Trusted CA certificates for the broker, as PEM text. Empty uses the system's CAs."),
+		model.Option("profile", model.Plain, model.String(""), "Device profile, which maps topics to points."),
+		model.Option("topics", model.Plain, model.String(""), "Without a profile: comma-separated topic filters, which can use the wildcards + and #. Each topic becomes a context."),
+		model.Option("max_topics", model.Plain, model.Int64(1000), "Maximum number of topics or table rows, 1 to 20000."),
+		model.Option("sparkplug", model.Plain, model.String(""), "GROUP/EDGE-NODE of a Sparkplug B edge node, in place of a profile and topics."),
+		model.Option("host_id", model.Plain, model.String(""), "Sparkplug host application ID to announce, for edge nodes that wait for a primary host."),
+		model.Option("mqtt_version", model.Connects, model.String("auto"), "5, 3.1.1 or 3.1; auto tries 5 and then 3.1.1."),
+		model.Option("discover", model.Plain, model.Bool(true), "With topics: make a variable of each JSON field, and recognize Zigbee2MQTT, Tasmota and Shelly devices."),
+		model.Option(SettingSleeping, model.Plain, model.String(""), "With discover: devices that are offline between their reports, separated by commas, like garden/#=1h."),
+		model.Option(SettingPlainData, model.Plain, model.String(""),
+			"With discover: topic filters, separated by commas, whose messages never mean that a device is offline. FILTER:online says so of that field only."),
+		model.Option(SettingIgnore, model.Plain, model.String(DefaultIgnored), "With discover: topic filters, separated by commas, whose messages get no context."),
+		model.Option(SettingOperateOutputs, model.Risk, model.Bool(false), "With discover: let the right operate set the outputs of Zigbee2MQTT, Tasmota and Shelly devices.").ForAdministrators(),
 		StrictSetting,
 	}, devices.ClientTLSSettings()),
 	Variables: []model.Variable{

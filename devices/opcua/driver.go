@@ -44,35 +44,27 @@ const (
 	functionAcceptNamespaces
 )
 
-func textSetting(name string, means model.Meaning, defaultText, description string) model.Setting {
-	return model.Setting{Name: name, Means: means, Type: model.TypeString, Default: model.String(defaultText), Right: model.RightConfigure, Description: description}
-}
-
 var schema = &model.Schema{
 	Kind: Kind, Description: "An OPC UA server, such as a PLC.",
 	Traits: model.Traits{Tenants: model.Refused},
 	Form:   form,
 	Settings: []model.Setting{
-		{Name: "url", Means: model.DirectsSecrets, Type: model.TypeString, Right: model.RightConfigure, Description: "The server, like opc.tcp://plc.example.com:4840."},
-		textSetting("security", model.DirectsSecrets, "encrypt", "encrypt, sign or none.").WeakenedBy("sign", "none"),
-		textSetting("server_fingerprint", model.DirectsSecrets, "", "SHA-256 fingerprint of the server's certificate. Until it is trusted, last_error shows it."),
-		textSetting("user", model.Connects, "", "The user name; empty for anonymous access."),
-		{Name: "password", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "The user's password."},
-		textSetting(devices.SettingProfile, model.Plain, "", "The device profile. Without one, the server's variables are discovered."),
-		textSetting("nodes", model.Plain, "", "Without a profile: IDs of the objects to discover, separated by commas. Empty is the folder Objects."),
-		{Name: "max_nodes", Means: model.Plain, Type: model.TypeInt64, Default: model.Int64(2000), Right: model.RightConfigure,
-			Description: "Maximum number of objects and variables to discover, 1 to 20000."},
-		{Name: "interval", Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(time.Second), Right: model.RightConfigure,
-			Description: "How often the server samples values and reports changes, 10ms to 10s."},
-		textSetting("security_policy", model.DirectsSecrets, "auto", "auto takes the strongest of Aes256_Sha256_RsaPss, Basic256Sha256 and Aes128_Sha256_RsaOaep."),
-		textSetting(devices.SettingCA, model.DirectsSecrets, "", "Instead of server_fingerprint: PEM text of the authorities that may have signed the server's certificate."),
-		textSetting(devices.SettingClientCertificate, model.Connects, "", "PEM text of an RSA application certificate; empty for one that the node generates."),
-		{Name: devices.SettingClientKey, Type: model.TypeString, Secret: true, Right: model.RightConfigure,
-			Description: "PEM text of that certificate's private key, not encrypted."},
-		{Name: "source_time", Means: model.Plain, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
-			Description: "Whether source timestamps are right, so that values are stored at those times even if they come late or out of order."},
-		{Name: command.SettingStrict, Means: model.Safeguard, Type: model.TypeBool, Right: model.RightConfigure,
-			Description: "Unless this is false, a value outside a variable's EURange is refused. True also refuses a value if the EURange cannot be read."},
+		model.TextOption("url", model.DirectsSecrets, "The server, like opc.tcp://plc.example.com:4840."),
+		model.Option("security", model.DirectsSecrets, model.String("encrypt"), "encrypt, sign or none.").WeakenedBy("sign", "none"),
+		model.Option("server_fingerprint", model.DirectsSecrets, model.String(""), "SHA-256 fingerprint of the server's certificate. Until it is trusted, last_error shows it."),
+		model.Option("user", model.Connects, model.String(""), "The user name; empty for anonymous access."),
+		model.SecretOption("password", "The user's password."),
+		model.Option(devices.SettingProfile, model.Plain, model.String(""), "The device profile. Without one, the server's variables are discovered."),
+		model.Option("nodes", model.Plain, model.String(""), "Without a profile: IDs of the objects to discover, separated by commas. Empty is the folder Objects."),
+		model.Option("max_nodes", model.Plain, model.Int64(2000), "Maximum number of objects and variables to discover, 1 to 20000."),
+		model.Option("interval", model.Plain, model.Duration(time.Second), "How often the server samples values and reports changes, 10ms to 10s."),
+		model.Option("security_policy", model.DirectsSecrets, model.String("auto"), "auto takes the strongest of Aes256_Sha256_RsaPss, Basic256Sha256 and Aes128_Sha256_RsaOaep."),
+		model.Option(devices.SettingCA, model.DirectsSecrets, model.String(""), "Instead of server_fingerprint: PEM text of the authorities that may have signed the server's certificate."),
+		model.Option(devices.SettingClientCertificate, model.Connects, model.String(""), "PEM text of an RSA application certificate; empty for one that the node generates."),
+		model.SecretOption(devices.SettingClientKey, "PEM text of that certificate's private key, not encrypted."),
+		model.Option("source_time", model.Plain, model.Bool(false), "Whether source timestamps are right, so that values are stored at those times even if they come late or out of order."),
+		model.EmptyOption(command.SettingStrict, model.Safeguard, model.TypeBool,
+			"Unless this is false, a value outside a variable's EURange is refused. True also refuses a value if the EURange cannot be read."),
 	},
 	Variables: []model.Variable{
 		variableSecurity:  {Name: "secured_by", Type: model.TypeString, Description: "The security policy and mode of the session."},

@@ -36,12 +36,12 @@ var schema = &model.Schema{
 	Traits:      model.Traits{Tenants: model.Allowed, Testable: true},
 	Form:        form,
 	Settings: []model.Setting{
-		configure("host", model.Connects, model.String(""), "", "The host's address or name."),
-		configure("family", model.Connects, model.String(familyAny), "", "Address family to use for a host name: ipv4, ipv6, or any for the resolver's first answer."),
-		configure("probes", model.Plain, model.Int64(5), "", "Number of pings per poll, 1 to 100."),
-		configure("spacing", model.Plain, model.Duration(50*time.Millisecond), "", "Interval between the pings of a poll, at least 5ms."),
-		configure("reply_wait", model.Plain, model.Duration(time.Second), "", "Timeout for each reply. Later replies count as lost."),
-		configure("size", model.Plain, model.Int64(56), "B", "Bytes of data in each ping, 16 to 8972."),
+		model.Option("host", model.Connects, model.String(""), "The host's address or name."),
+		model.Option("family", model.Connects, model.String(familyAny), "Address family to use for a host name: ipv4, ipv6, or any for the resolver's first answer."),
+		model.Option("probes", model.Plain, model.Int64(5), "Number of pings per poll, 1 to 100."),
+		model.Option("spacing", model.Plain, model.Duration(50*time.Millisecond), "Interval between the pings of a poll, at least 5ms."),
+		model.Option("reply_wait", model.Plain, model.Duration(time.Second), "Timeout for each reply. Later replies count as lost."),
+		model.Option("size", model.Plain, model.Int64(56), "Bytes of data in each ping, 16 to 8972.").In("B"),
 	},
 	Variables: []model.Variable{
 		variableLoss:        {Name: "loss", Type: model.TypeFloat64, Unit: "%", Description: "Percentage of the last poll's pings that were not answered."},
@@ -58,10 +58,6 @@ var schema = &model.Schema{
 		variableUnreachable: {Name: "unreachable", Type: model.TypeString, Description: "ICMP error received in the last poll, and its sender. Empty if there was none."},
 		variableAddress:     {Name: "address", Type: model.TypeString, Description: "The address that was pinged."},
 	},
-}
-
-func configure(name string, means model.Meaning, defaultValue model.Value, unit, description string) model.Setting {
-	return model.Setting{Name: name, Means: means, Type: defaultValue.Type(), Unit: unit, Description: description, Default: defaultValue, Right: model.RightConfigure}
 }
 
 // The values of the setting family.

@@ -37,8 +37,8 @@ var schema = &model.Schema{
 	Traits:      model.Traits{Tenants: model.Allowed},
 	Form:        form,
 	Settings: []model.Setting{
-		{Name: "type", Means: model.Plain, Type: model.TypeString, Default: model.String("pump"), Right: model.RightConfigure, Description: "Type of equipment: pump, meter, chiller or door."},
-		{Name: "seed", Means: model.Plain, Type: model.TypeInt64, Default: model.Int64(1), Right: model.RightConfigure, Description: "Devices with different seeds move differently."},
+		model.Option("type", model.Plain, model.String("pump"), "Type of equipment: pump, meter, chiller or door."),
+		model.Option("seed", model.Plain, model.Int64(1), "Devices with different seeds move differently."),
 	},
 	Functions: []model.Function{
 		functionFault:      {Name: "fault", Right: model.RightOperate, Idempotent: true, Parameters: duration, Description: "Makes the equipment run outside its normal range."},

@@ -35,15 +35,15 @@ var schema = &model.Schema{
 	Traits:      model.Traits{Tenants: model.Allowed},
 	Form:        form,
 	Settings: []model.Setting{
-		configure("points", model.Plain, model.Int64(0), "", "Number of simulated points, 0 to 1000000. They are variables of child contexts."),
-		configure("group_size", model.Plain, model.Int64(maxGroup), "", "Number of points per child context, 1 to 1000."),
-		configure("mode", model.Plain, model.String(modeCounter), "", "How points change: counter adds step at each update; sine and random stay within step."),
-		configure("step", model.Plain, model.Float64(1), "", "Increment of a counter, amplitude of a sine, or upper bound of a random value."),
-		configure("period", model.Plain, model.Duration(time.Minute), "", "Period of the sine, at least 1ms."),
-		configure("seed", model.Plain, model.Int64(1), "", "The same seed makes the same random values and failures."),
-		configure("rate", model.Plain, model.Int64(0), "1/s", "Updates per second over all points. With 0, points change at each poll; -1 is as fast as possible."),
-		configure("hang", model.Plain, model.Bool(false), "", "Make polls, calls and writes block until they are cancelled."),
-		configure("fail_ratio", model.Plain, model.Float64(0), "", "The share of polls that fail, 0 to 1."),
+		model.Option("points", model.Plain, model.Int64(0), "Number of simulated points, 0 to 1000000. They are variables of child contexts."),
+		model.Option("group_size", model.Plain, model.Int64(maxGroup), "Number of points per child context, 1 to 1000."),
+		model.Option("mode", model.Plain, model.String(modeCounter), "How points change: counter adds step at each update; sine and random stay within step."),
+		model.Option("step", model.Plain, model.Float64(1), "Increment of a counter, amplitude of a sine, or upper bound of a random value."),
+		model.Option("period", model.Plain, model.Duration(time.Minute), "Period of the sine, at least 1ms."),
+		model.Option("seed", model.Plain, model.Int64(1), "The same seed makes the same random values and failures."),
+		model.Option("rate", model.Plain, model.Int64(0), "Updates per second over all points. With 0, points change at each poll; -1 is as fast as possible.").In("1/s"),
+		model.Option("hang", model.Plain, model.Bool(false), "Make polls, calls and writes block until they are cancelled."),
+		model.Option("fail_ratio", model.Plain, model.Float64(0), "The share of polls that fail, 0 to 1."),
 	},
 	Variables: []model.Variable{
 		variableBool:     {Name: "all_bool", Type: model.TypeBool, Description: "True."},
@@ -65,10 +65,6 @@ var schema = &model.Schema{
 		functionSleep: {Name: "sleep", Right: model.RightOperate, Idempotent: true, Description: "Returns after the given time.",
 			Parameters: []model.Field{{Name: "duration", Type: model.TypeDuration, Description: "Time to wait."}}},
 	},
-}
-
-func configure(name string, means model.Meaning, defaultValue model.Value, unit, description string) model.Setting {
-	return model.Setting{Name: name, Means: means, Type: defaultValue.Type(), Unit: unit, Description: description, Default: defaultValue, Right: model.RightConfigure}
 }
 
 // everyType is an optional field of each type, called as the type is.

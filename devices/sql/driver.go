@@ -53,25 +53,19 @@ var (
 	engines  = map[string]*engine{"postgres": postgres, "postgresql": postgres, "mysql": mySQL, "mariadb": mySQL}
 )
 
-// local declares a setting that only an administrator at the site can change.
-func local(name string, means model.Meaning, description string) model.Setting {
-	return model.Setting{Name: name, Means: means, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister, Local: true, Description: description}
-}
-
 var schema = &model.Schema{
 	Kind: Kind, Description: "A PostgreSQL, MySQL or MariaDB server.",
 	Traits: model.Traits{Tenants: model.Allowed, Summaries: []string{"unreadable"}, OptionalParts: true, Testable: true},
 	Form:   form,
 	Settings: slices.Concat([]model.Setting{
-		{Name: "url", Means: model.DirectsSecrets, Type: model.TypeString, Right: model.RightConfigure,
-			Description: "The server and database: postgres://HOST:PORT/DATABASE, or mysql://HOST:PORT/DATABASE for MySQL and MariaDB."},
+		model.TextOption("url", model.DirectsSecrets, "The server and database: postgres://HOST:PORT/DATABASE, or mysql://HOST:PORT/DATABASE for MySQL and MariaDB."),
 		model.Option("user", model.Connects, model.String(""), "Database user. Give it no more privileges than the queries need."),
-		{Name: "password", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "Password of the database user."},
+		model.SecretOption("password", "Password of the database user."),
 		model.Option(devices.SettingProfile, model.Plain, model.String(""), "Device profile with the queries. Empty uses the built-in one for the server's health."),
-		local("queries", model.Plain, "YAML text of a profile for this device alone, instead of profile."),
+		model.Option("queries", model.Plain, model.String(""), "YAML text of a profile for this device alone, instead of profile.").AtItsNode(),
 		model.Option("query_timeout", model.Plain, model.Duration(3*time.Second), "Time after which the server cancels a query. At most three quarters of timeout are used."),
 		model.Option("max_rows", model.Plain, model.Int64(1000), "Maximum number of rows of one query, 1 to 10000. A query with more fails."),
-		local("socket", model.DirectsSecrets, "Path of a Unix socket to connect to, without TLS, instead of the host in url."),
+		model.Option("socket", model.DirectsSecrets, model.String(""), "Path of a Unix socket to connect to, without TLS, instead of the host in url.").AtItsNode(),
 		model.Option("tls", model.DirectsSecrets|model.Safeguard, model.Bool(true), "Whether the connection must be encrypted. If false, it is not."),
 		model.Option(devices.SettingCA, model.DirectsSecrets, model.String(""), "Trusted CA certificates for the server, as PEM text. Empty uses the system's CAs."),
 		model.Option(devices.SettingServerName, model.DirectsSecrets, model.String(""), "Server name to verify in the certificate, if it differs from the host in url."),

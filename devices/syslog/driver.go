@@ -61,7 +61,7 @@ var schema = &model.Schema{
 		model.Option("tcp", model.Plain, model.String(""), "Address and port for messages over TCP, like 0.0.0.0:514; empty for none."),
 		model.Option("tls", model.Connects, model.String(""), "Address and port for messages over TLS, like 0.0.0.0:6514; empty for none."),
 		model.Option("certificate", model.Connects, model.String(""), "TLS certificate and its intermediate certificates, as PEM text. Empty uses the node's certificate."),
-		{Name: "key", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "Private key of the TLS certificate, as PEM text."},
+		model.SecretOption("key", "Private key of the TLS certificate, as PEM text."),
 		model.Option("client_ca", model.Safeguard, model.String(""), "CA certificates, as PEM text. If set, TLS senders must present a certificate signed by one of them."),
 		model.Option("max_message", model.Plain, model.Int64(8192), "Maximum message size per event, 480 to 65536 bytes. Longer messages are split into several events."),
 		model.Option("timezone", model.Plain, model.String(""), "Time zone for timestamps that have none, like Europe/Berlin or UTC. Empty uses the machine's."),

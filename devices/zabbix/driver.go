@@ -59,29 +59,23 @@ const (
 	firstPoint
 )
 
-func textSetting(name string, means model.Meaning, description string) model.Setting {
-	return model.Setting{Name: name, Means: means, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: description}
-}
-
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A host with a Zabbix agent.",
 	Traits:      model.Traits{Tenants: model.Allowed, Summaries: []string{"problems"}},
 	Form:        form,
 	Settings: slices.Concat([]model.Setting{
-		{Name: "address", Means: model.DirectsSecrets, Type: model.TypeString, Right: model.RightConfigure, Description: "Host of the agent, with its port if that is not 10050."},
-		textSetting(devices.SettingProfile, model.Plain, "Device profiles, separated by commas, which map item keys to points. Empty, or @system in the list, reads the health of a Linux or Windows host."),
+		model.TextOption("address", model.DirectsSecrets, "Host of the agent, with its port if that is not 10050."),
+		model.Option(devices.SettingProfile, model.Plain, model.String(""), "Device profiles, separated by commas, which map item keys to points. Empty, or @system in the list, reads the health of a Linux or Windows host."),
 		devices.WatchProcessesSetting,
-		{Name: "max_rows", Means: model.Plain, Type: model.TypeInt64, Default: model.Int64(1000), Right: model.RightConfigure, Description: "Maximum number of rows per table, 1 to 10000."},
-		{Name: settingCommands, Means: model.Risk, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister, Local: true,
-			Description: "The system.run keys that may be sent, one per line, each after the agent's address and a space."},
-		{Name: "tls", Means: model.DirectsSecrets | model.Safeguard, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure, Description: "Use TLS with certificates."},
-		textSetting(devices.SettingCA, model.DirectsSecrets, "Trusted CA certificates for the agent, as PEM text. Empty uses the system's CAs."),
-		textSetting(devices.SettingServerName, model.DirectsSecrets, "Name to verify in the agent's certificate, if it differs from the host in address."),
-		textSetting(devices.SettingServerSubject, model.DirectsSecrets, "Subject to verify in the agent's certificate instead of a name, such as CN=web1,O=Example."),
+		model.Option("max_rows", model.Plain, model.Int64(1000), "Maximum number of rows per table, 1 to 10000."),
+		model.Option(settingCommands, model.Risk, model.String(""), "The system.run keys that may be sent, one per line, each after the agent's address and a space.").AtItsNode(),
+		model.Option("tls", model.DirectsSecrets|model.Safeguard, model.Bool(false), "Use TLS with certificates."),
+		model.Option(devices.SettingCA, model.DirectsSecrets, model.String(""), "Trusted CA certificates for the agent, as PEM text. Empty uses the system's CAs."),
+		model.Option(devices.SettingServerName, model.DirectsSecrets, model.String(""), "Name to verify in the agent's certificate, if it differs from the host in address."),
+		model.Option(devices.SettingServerSubject, model.DirectsSecrets, model.String(""), "Subject to verify in the agent's certificate instead of a name, such as CN=web1,O=Example."),
 	}, devices.ClientTLSSettings(), []model.Setting{
-		{Name: settingSecrets, Type: model.TypeString, Secret: true, Right: model.RightConfigure,
-			Description: "Values for the profile's secret macros, one {$NAME}=VALUE per line."},
+		model.SecretOption(settingSecrets, "Values for the profile's secret macros, one {$NAME}=VALUE per line."),
 	}),
 	Variables: []model.Variable{
 		variableProblems: {Name: "problems", Type: model.TypeString, Description: "Keys that gave no value in the last poll, and why."},

@@ -12,11 +12,6 @@ import (
 	"banyan/model"
 )
 
-// Secret declares a secret setting.
-func Secret(name, description string) model.Setting {
-	return model.Setting{Name: name, Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: description}
-}
-
 // Settings are those of both drivers. The connection's have the names that sinks use.
 var Settings = []model.Setting{
 	model.TextOption("address", model.DirectsSecrets, "HOST:PORT, or several separated by commas."),
@@ -26,10 +21,10 @@ var Settings = []model.Setting{
 	model.Option("metadata", model.Plain, model.Bool(false), "Whether each event gets fields with its record's position, and its key or subject."),
 	model.Option("tls", model.DirectsSecrets|model.Safeguard, model.Bool(true), "Whether the connection is encrypted and the server's certificate verified."),
 	model.Option("username", model.Connects, model.String(""), "The user to sign in as."),
-	Secret("password", "The user's password."),
+	model.SecretOption("password", "The user's password."),
 	model.Option("ca", model.DirectsSecrets, model.String(""), "CA certificates in PEM to trust instead of the system's."),
 	model.Option("certificate", model.Connects, model.String(""), "A client certificate in PEM."),
-	Secret("key", "The client certificate's private key in PEM."),
+	model.SecretOption("key", "The client certificate's private key in PEM."),
 	shipper.Setting("Whether the JSON keys of journald, syslog-ng and other log shippers, and rsyslog's escapes such as #012, are interpreted."),
 }
 

@@ -13,10 +13,7 @@ import (
 )
 
 // FormatSetting is the setting with which a device without a profile names its Format.
-var FormatSetting = model.Setting{
-	Name: "payload_format", Means: model.Plain, Type: model.TypeString, Default: model.String("auto"), Right: model.RightConfigure,
-	Description: "How values are read without a profile: auto, text, array, telegraf or influx.",
-}
+var FormatSetting = model.Option("payload_format", model.Plain, model.String("auto"), "How values are read without a profile: auto, text, array, telegraf or influx.")
 
 type formatKind uint8
 

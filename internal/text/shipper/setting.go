@@ -7,8 +7,5 @@ const SettingName = "shipper_formats"
 
 // Setting declares the setting.
 func Setting(description string) model.Setting {
-	return model.Setting{
-		Name: SettingName, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
-		Description: description,
-	}
+	return model.Option(SettingName, model.Plain, model.Bool(true), description)
 }

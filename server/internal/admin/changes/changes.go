@@ -28,14 +28,9 @@ const (
 
 // SystemSettings are the settings that the module adds to /system. Its form has their ranges.
 var SystemSettings = []model.Setting{
-	{
-		Name: settingKeep, Means: model.Retention, Type: model.TypeDuration, Right: model.RightAdminister, Local: true, Default: model.Duration(90 * 24 * time.Hour),
-		Description: "How long the node keeps what a change of settings has replaced.",
-	},
-	{
-		Name: settingKeepBytes, Means: model.Retention, Type: model.TypeInt64, Right: model.RightAdminister, Local: true, Default: model.Int64(16 << 20),
-		Description: "How much the stored changes may take. Beyond it, the oldest are deleted. A change of one setting takes about 300 bytes.",
-	},
+	model.Option(settingKeep, model.Retention, model.Duration(90*24*time.Hour), "How long the node keeps what a change of settings has replaced.").AtItsNode(),
+	model.Option(settingKeepBytes, model.Retention, model.Int64(16<<20),
+		"How much the stored changes may take. Beyond it, the oldest are deleted. A change of one setting takes about 300 bytes.").AtItsNode(),
 }
 
 // Devices is what the module needs to know of devices.

@@ -29,9 +29,9 @@ var acceptanceSchema = model.Schema{
 	},
 	Form: form,
 	Settings: []model.Setting{
-		{Name: "paths", Means: model.CoversSubtrees, Type: model.TypeString, Right: model.RightConfigure, Description: "Devices, folders, sites or routes, separated by commas. Each includes all below it."},
-		{Name: "aspect", Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "What may be lacking there: watched, notified, routes, settings or history."},
-		{Name: "reason", Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "Why that is acceptable."},
+		model.TextOption("paths", model.CoversSubtrees, "Devices, folders, sites or routes, separated by commas. Each includes all below it."),
+		model.TextOption("aspect", model.Plain, "What may be lacking there: watched, notified, routes, settings or history."),
+		model.TextOption("reason", model.Plain, "Why that is acceptable."),
 	},
 }
 

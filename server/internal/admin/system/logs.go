@@ -15,10 +15,9 @@ const (
 )
 
 var logSettings = []model.Setting{
-	{Name: SettingLogLevel, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister,
-		Description: "Log level: trace, debug, info, warn, error or off. Add levels for single components after commas, as in info,peering=debug,store.mirror=trace. Empty uses the configuration file. Takes effect immediately."},
-	{Name: SettingLogFormat, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister,
-		Description: "Log format: text or json. Empty uses the configuration file. Takes effect immediately."},
+	model.TextOption(SettingLogLevel, model.Plain,
+		"Log level: trace, debug, info, warn, error or off. Add levels for single components after commas, as in info,peering=debug,store.mirror=trace. Empty uses the configuration file. Takes effect immediately.").ForAdministrators(),
+	model.TextOption(SettingLogFormat, model.Plain, "Log format: text or json. Empty uses the configuration file. Takes effect immediately.").ForAdministrators(),
 }
 
 // checkLog refuses an invalid level or format.

@@ -35,10 +35,8 @@ var NodeSchema = model.Schema{
 		Tenants: model.Refused, Displays: model.ShowsAll, Undo: "changes to /system are not undone",
 	},
 	Form: form,
-	Settings: slices.Concat([]model.Setting{{
-		Name: controller.SettingHosts, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true, Default: model.String("localhost,127.0.0.1,::1"),
-		Description: "Comma-separated DNS names and IP addresses at which users reach the API. They are included in its certificate from the next start.",
-	}}, audit.AuditSettings, backups.BackupSettings, backups.SendSettings, auth.LimitSettings(), logSettings, fleet.SystemSettings,
+	Settings: slices.Concat([]model.Setting{model.Option(controller.SettingHosts, model.Plain, model.String("localhost,127.0.0.1,::1"),
+		"Comma-separated DNS names and IP addresses at which users reach the API. They are included in its certificate from the next start.").AtItsNode()}, audit.AuditSettings, backups.BackupSettings, backups.SendSettings, auth.LimitSettings(), logSettings, fleet.SystemSettings,
 		isolation.SystemSettings, auth.SignInSettings, cabling.SystemSettings, query.SystemSettings, changes.SystemSettings, upgrades.SystemSettings),
 	Functions: slices.Concat(audit.AuditFunctions, auth.SessionFunctions, router.ExplainFunctions, backups.BackupFunctions, doctorFunctions, identityFunctions,
 		cluster.Functions, fleet.SystemFunctions, tasks.SystemFunctions, cabling.SystemFunctions, upgrades.SystemFunctions, support.SystemFunctions,

@@ -55,10 +55,6 @@ const (
 	variableCount
 )
 
-func setting(name string, means model.Meaning, defaultValue model.Value, unit, description string) model.Setting {
-	return model.Setting{Name: name, Means: means, Type: defaultValue.Type(), Default: defaultValue, Unit: unit, Right: model.RightConfigure, Description: description}
-}
-
 func text(name string, optional bool, description string) model.Field {
 	return model.Field{Name: name, Type: model.TypeString, Optional: optional, Description: description}
 }
@@ -73,20 +69,17 @@ var tenantSchema = model.Schema{
 	},
 	Form: form,
 	Settings: []model.Setting{
-		setting(isolation.SettingAllow, model.Plain, model.String(""), "",
-			"Addresses that its devices and channels may reach, like 10.1.0.0/16, 192.0.2.7:502, public:443. Empty allows none."),
-		setting(settingMaxDevices, model.Plain, model.Int64(100), "", "Maximum number of devices."),
-		setting(settingMaxEvents, model.Plain, model.Int64(6000), "", "Maximum number of events per minute. An event counts once per KiB of its size, rounded up."),
-		setting(settingMaxStorage, model.Retention, model.Int64(100<<20), "B", "Maximum size of its history, at least 1 MiB. The oldest samples are deleted to stay within it."),
-		setting(settingMaxContexts, model.Plain, model.Int64(5000), "", "Maximum number of contexts, including parts of devices; at least 10."),
-		setting(settingMaxUsers, model.Plain, model.Int64(25), "", "Maximum number of users."),
-		setting(isolation.SettingMinPollInterval, model.Plain, model.Duration(time.Second), "", "The shortest poll_interval that can be set for a device."),
-		setting(isolation.SettingWorker, model.Plain, model.String(""), "",
-			"The worker that runs it, mounted at /workers/NAME; empty is this node. If left out, the least loaded worker. It cannot be changed."),
-		setting(settingReserveWorker, model.Plain, model.Bool(false), "", "Whether its worker is reserved for it, and runs no other tenant."),
-		setting(isolation.SettingMaxProbes, model.Plain, model.Int64(10), "", "Maximum number of probes, including invited ones."),
-		{Name: isolation.SettingAllowStatusPage, Means: model.Risk, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
-			Description: "Whether its administrators may publish a status page. Turning it off takes the page offline."},
+		model.Option(isolation.SettingAllow, model.Plain, model.String(""), "Addresses that its devices and channels may reach, like 10.1.0.0/16, 192.0.2.7:502, public:443. Empty allows none."),
+		model.Option(settingMaxDevices, model.Plain, model.Int64(100), "Maximum number of devices."),
+		model.Option(settingMaxEvents, model.Plain, model.Int64(6000), "Maximum number of events per minute. An event counts once per KiB of its size, rounded up."),
+		model.Option(settingMaxStorage, model.Retention, model.Int64(100<<20), "Maximum size of its history, at least 1 MiB. The oldest samples are deleted to stay within it.").In("B"),
+		model.Option(settingMaxContexts, model.Plain, model.Int64(5000), "Maximum number of contexts, including parts of devices; at least 10."),
+		model.Option(settingMaxUsers, model.Plain, model.Int64(25), "Maximum number of users."),
+		model.Option(isolation.SettingMinPollInterval, model.Plain, model.Duration(time.Second), "The shortest poll_interval that can be set for a device."),
+		model.Option(isolation.SettingWorker, model.Plain, model.String(""), "The worker that runs it, mounted at /workers/NAME; empty is this node. If left out, the least loaded worker. It cannot be changed."),
+		model.Option(settingReserveWorker, model.Plain, model.Bool(false), "Whether its worker is reserved for it, and runs no other tenant."),
+		model.Option(isolation.SettingMaxProbes, model.Plain, model.Int64(10), "Maximum number of probes, including invited ones."),
+		model.Option(isolation.SettingAllowStatusPage, model.Risk, model.Bool(false), "Whether its administrators may publish a status page. Turning it off takes the page offline.").ForAdministrators(),
 	},
 	Variables: []model.Variable{
 		variableState:    {Name: "state", Type: model.TypeString, Description: "ok, starting, stale (its worker is unreachable) or failing."},

@@ -25,10 +25,10 @@ const (
 )
 
 var levelSettings = []model.Setting{
-	setting(settingWarningAt, model.Plain, model.TypeFloat64, model.Value{}, "A threshold: the alert is a warning once the value reaches it. With a threshold, the condition only chooses which variables are watched."),
-	setting(settingCriticalAt, model.Plain, model.TypeFloat64, model.Value{}, "A threshold: the same alert is critical once the value reaches it."),
-	setting(settingHysteresis, model.Plain, model.TypeFloat64, model.Float64(0), "How far the value must return past a threshold to leave its level."),
-	setting(settingDirection, model.Plain, model.TypeString, model.String("above"), "above or below: the side of the thresholds on which values are bad."),
+	model.EmptyOption(settingWarningAt, model.Plain, model.TypeFloat64, "A threshold: the alert is a warning once the value reaches it. With a threshold, the condition only chooses which variables are watched."),
+	model.EmptyOption(settingCriticalAt, model.Plain, model.TypeFloat64, "A threshold: the same alert is critical once the value reaches it."),
+	model.Option(settingHysteresis, model.Plain, model.Float64(0), "How far the value must return past a threshold to leave its level."),
+	model.Option(settingDirection, model.Plain, model.String("above"), "above or below: the side of the thresholds on which values are bad."),
 }
 
 // parseLevels reads the thresholds of a definition, and returns its settings with when and clear

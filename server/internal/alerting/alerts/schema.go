@@ -55,18 +55,6 @@ const (
 // severityOfEvent as a definition's severity takes that of the event.
 const severityOfEvent = "event"
 
-func setting(name string, means model.Meaning, t model.Type, usual model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Means: means, Type: t, Default: usual, Right: model.RightConfigure, Description: description}
-}
-
-func duration(name string, means model.Meaning, usual time.Duration, description string) model.Setting {
-	return setting(name, means, model.TypeDuration, model.Duration(usual), description)
-}
-
-func flag(name string, means model.Meaning, usual bool, description string) model.Setting {
-	return setting(name, means, model.TypeBool, model.Bool(usual), description)
-}
-
 var definitionSchema = model.Schema{
 	Kind: KindDefinition, Description: "Defines when to raise an alert. Its open alerts are below it.",
 	Traits: model.Traits{
@@ -76,38 +64,37 @@ var definitionSchema = model.Schema{
 	},
 	Form: definitionForm,
 	Settings: slices.Concat([]model.Setting{
-		flag(settingEnabled, model.Plain, true, "False closes its alerts and raises no more."),
+		model.Option(settingEnabled, model.Plain, model.Bool(true), "False closes its alerts and raises no more."),
 		model.TextOption(settingWatch, model.HoldsPathList, "The variables to watch, as PATTERN:NAME separated by commas, like /devices/*:temperature. NAME may contain *."),
 		model.TextOption(settingLog, model.Plain, "Instead of watch: event or alert, the log whose events raise the alert."),
 		model.TextOption(settingWhen, model.HoldsCode, "The condition in CEL that raises it, like value > 80, or on events name == \"trap\"."),
 		model.TextOption(settingClear, model.HoldsCode, "The condition that clears it, like value < 75. For variables the default is the opposite of when."),
-		setting(settingSeverity, model.Describes, model.TypeString, model.String(model.SeverityWarning.String()),
-			"debug, info, notice, warning, error or critical; event takes the severity of the event."),
+		model.Option(settingSeverity, model.Describes, model.String(model.SeverityWarning.String()), "debug, info, notice, warning, error or critical; event takes the severity of the event."),
 		model.TextOption(settingMessage, model.Describes, "Its text, with {path}, {name}, {label}, {device}, {value}, {unit}, {node}, {vars.NAME}, {settings.NAME}; on events {message}, {source}, {fields.NAME}; on a query {series}, {expected}, {labels.NAME}."),
 		model.TextOption(settingDescription, model.Describes, "What the alert means and what to do about it. Notifications include it."),
 		model.TextOption(settingRunbook, model.Describes, "The address of instructions for the alert. Notifications include it."),
-		duration("delay", model.Plain, 0, "How long when must hold before the alert is raised."),
-		duration("clear_delay", model.Plain, 0, "How long clear must hold before the alert clears."),
-		duration("missing_for", model.Plain, 0, "Raises the alert when no good sample arrives for this long; 0 is off."),
-		duration("clear_after", model.Plain, 0, "Clears the alert this long after when last held; 0 is off."),
-		duration("close_after", model.Plain, 24*time.Hour, "Closes a cleared alert that nobody acknowledges after this time; 0 closes it at once."),
-		setting("flap_count", model.Plain, model.TypeInt64, model.Int64(0), "Raised this often within flap_window, it stays active until its input is stable; 0 is off."),
-		duration("flap_window", model.Plain, 10*time.Minute, "The period for flap_count, and how long the input must be stable."),
-		setting("by", model.Plain, model.TypeString, model.String("path,source"), "On events: what makes them one alert. Any of path, source, name, message, node, fields.NAME."),
-		flag("mounted", model.Plain, true, "Whether it also applies to mounted contexts."),
-		flag("local", model.Plain, false, "Whether its alerts are listed only on this node."),
-		flag("root_cause", model.Plain, false, "Whether an alert on a link or a device suppresses the alerts behind it."),
-		duration("escalate_after", model.Plain, 0, "Escalates an active alert that is not acknowledged within this time; 0 is off."),
+		model.Option("delay", model.Plain, model.Duration(0), "How long when must hold before the alert is raised."),
+		model.Option("clear_delay", model.Plain, model.Duration(0), "How long clear must hold before the alert clears."),
+		model.Option("missing_for", model.Plain, model.Duration(0), "Raises the alert when no good sample arrives for this long; 0 is off."),
+		model.Option("clear_after", model.Plain, model.Duration(0), "Clears the alert this long after when last held; 0 is off."),
+		model.Option("close_after", model.Plain, model.Duration(24*time.Hour), "Closes a cleared alert that nobody acknowledges after this time; 0 closes it at once."),
+		model.Option("flap_count", model.Plain, model.Int64(0), "Raised this often within flap_window, it stays active until its input is stable; 0 is off."),
+		model.Option("flap_window", model.Plain, model.Duration(10*time.Minute), "The period for flap_count, and how long the input must be stable."),
+		model.Option("by", model.Plain, model.String("path,source"), "On events: what makes them one alert. Any of path, source, name, message, node, fields.NAME."),
+		model.Option("mounted", model.Plain, model.Bool(true), "Whether it also applies to mounted contexts."),
+		model.Option("local", model.Plain, model.Bool(false), "Whether its alerts are listed only on this node."),
+		model.Option("root_cause", model.Plain, model.Bool(false), "Whether an alert on a link or a device suppresses the alerts behind it."),
+		model.Option("escalate_after", model.Plain, model.Duration(0), "Escalates an active alert that is not acknowledged within this time; 0 is off."),
 		model.TextOption("on_raise", model.HoldsPaths|model.Commands, "A corrective action: set PATH:NAME VALUE, or call PATH:FUNCTION NAME=VALUE... PATH may begin with {path}."),
 		model.TextOption("on_clear", model.HoldsPaths|model.Commands, "The corrective action when it clears."),
 		model.TextOption("on_escalate", model.HoldsPaths|model.Commands, "The corrective action when it is escalated."),
-		setting("action_limit", model.Plain, model.TypeInt64, model.Int64(10), "The maximum number of corrective actions within action_window."),
-		duration("action_window", model.Plain, time.Hour, "The period for action_limit."),
+		model.Option("action_limit", model.Plain, model.Int64(10), "The maximum number of corrective actions within action_window."),
+		model.Option("action_window", model.Plain, model.Duration(time.Hour), "The period for action_limit."),
 		model.TextOption(settingBuiltin, model.Plain, "Written by the node: the name of a built-in definition."),
 	}, series.Settings, runas.Settings, levelSettings, series.AlertingSettings, []model.Setting{
-		duration(settingUnchangedFor, model.Plain, 0, "Raises the alert when the value has not changed for this long; 0 is off. The condition then only chooses which variables are watched."),
-		setting(settingAgainAfter, model.Plain, model.TypeDuration, model.Value{}, "An active alert notifies again, even if acknowledged, for another value, or for the same one reported this much later; 0 is off. Without a value, it is 20h for exit codes and the states of tasks, and otherwise off."),
-		flag(settingReportBlind, model.Safeguard, true, "Whether blind-limit is raised when a value that it watches becomes bad, gone or silent."),
+		model.Option(settingUnchangedFor, model.Plain, model.Duration(0), "Raises the alert when the value has not changed for this long; 0 is off. The condition then only chooses which variables are watched."),
+		model.EmptyOption(settingAgainAfter, model.Plain, model.TypeDuration, "An active alert notifies again, even if acknowledged, for another value, or for the same one reported this much later; 0 is off. Without a value, it is 20h for exit codes and the states of tasks, and otherwise off."),
+		model.Option(settingReportBlind, model.Safeguard, model.Bool(true), "Whether blind-limit is raised when a value that it watches becomes bad, gone or silent."),
 		model.TextOption(settingText, model.Plain, "On events: words that the message must have, exactly as in a search. With it, when is optional."),
 		model.TextOption(settingExcept, model.HoldsPathList, "The variables to leave out, written like watch."),
 	}),

@@ -17,10 +17,7 @@ const (
 	maxDrill     = 4 * time.Hour
 )
 
-var drillSetting = model.Setting{
-	Name: "allow_drills", Means: model.Risk, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
-	Description: "Whether operators may start drills of these devices.",
-}
+var drillSetting = model.Option("allow_drills", model.Risk, model.Bool(true), "Whether operators may start drills of these devices.")
 
 // drillFunction is a function of /checks because a right on a device extends to those functions.
 var drillFunction = model.Function{

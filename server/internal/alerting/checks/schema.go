@@ -59,23 +59,19 @@ const FunctionCoverage = "coverage"
 
 // parameters are the settings of an override that change a check.
 var parameters = []model.Setting{
-	setting(settingWarning, model.Plain, model.TypeFloat64, "The threshold of the warning level, in the unit of the check."),
-	setting(settingCritical, model.Plain, model.TypeFloat64, "The threshold of the critical level, in the unit of the check."),
-	setting(settingHysteresis, model.Plain, model.TypeFloat64, "How far the value must return past a threshold to leave its level."),
-	setting(settingDelay, model.Plain, model.TypeDuration, "How long a level must hold before it counts."),
-	setting(settingEnabled, model.Plain, model.TypeBool, "False withdraws the alerts of the check and raises no more."),
-	setting(settingSeverity, model.Plain, model.TypeString, "The severity of its alerts at any level, such as info or critical."),
+	model.EmptyOption(settingWarning, model.Plain, model.TypeFloat64, "The threshold of the warning level, in the unit of the check."),
+	model.EmptyOption(settingCritical, model.Plain, model.TypeFloat64, "The threshold of the critical level, in the unit of the check."),
+	model.EmptyOption(settingHysteresis, model.Plain, model.TypeFloat64, "How far the value must return past a threshold to leave its level."),
+	model.EmptyOption(settingDelay, model.Plain, model.TypeDuration, "How long a level must hold before it counts."),
+	model.EmptyOption(settingEnabled, model.Plain, model.TypeBool, "False withdraws the alerts of the check and raises no more."),
+	model.TextOption(settingSeverity, model.Plain, "The severity of its alerts at any level, such as info or critical."),
 }
 
 // patternSettings are the settings of an override that select rows, in the order of selectors.
 var patternSettings = []model.Setting{
-	setting(settingName, model.Plain, model.TypeString, "Only rows whose name matches, like Te*,Po*. A pattern has * and ?, ignores case, and excludes if it begins with !."),
-	setting(settingAlias, model.Plain, model.TypeString, "Only ports whose alias, the description set on the device, matches, like *uplink*."),
-	setting(settingNeighbour, model.Plain, model.TypeString, "Only ports whose latest LLDP or CDP neighbour has a matching name, like core-*."),
-}
-
-func setting(name string, means model.Meaning, t model.Type, description string) model.Setting {
-	return model.Setting{Name: name, Means: means, Type: t, Right: model.RightConfigure, Description: description}
+	model.TextOption(settingName, model.Plain, "Only rows whose name matches, like Te*,Po*. A pattern has * and ?, ignores case, and excludes if it begins with !."),
+	model.TextOption(settingAlias, model.Plain, "Only ports whose alias, the description set on the device, matches, like *uplink*."),
+	model.TextOption(settingNeighbour, model.Plain, "Only ports whose latest LLDP or CDP neighbour has a matching name, like core-*."),
 }
 
 var overrideSchema = model.Schema{
@@ -87,9 +83,9 @@ var overrideSchema = model.Schema{
 	},
 	Form: overrideForm,
 	Settings: slices.Concat([]model.Setting{
-		setting(settingCheck, model.Plain, model.TypeString, "The name of the check, such as temperature."),
-		setting(settingTarget, model.Plain, model.TypeRef, "The row, device or folder to which it applies. Without it, all devices of the node."),
-		setting(settingTags, model.Plain, model.TypeString, "Applies it only where the tags match, like role=access."),
+		model.TextOption(settingCheck, model.Plain, "The name of the check, such as temperature."),
+		model.EmptyOption(settingTarget, model.Plain, model.TypeRef, "The row, device or folder to which it applies. Without it, all devices of the node."),
+		model.TextOption(settingTags, model.Plain, "Applies it only where the tags match, like role=access."),
 	}, parameters, patternSettings),
 }
 
@@ -119,11 +115,8 @@ var overrideResult = []model.Field{{Name: "override", Type: model.TypeRef, Descr
 // Schema is that of the context at Path.
 var Schema = model.Schema{
 	Kind: Kind, Description: "The checks that come with the devices of this node. Overrides are below it.",
-	Traits: model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed},
-	Settings: []model.Setting{{
-		Name: SettingNotify, Means: model.Safeguard, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
-		Description: "Whether the alerts of checks are notified.",
-	}, drillSetting},
+	Traits:   model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed},
+	Settings: []model.Setting{model.Option(SettingNotify, model.Safeguard, model.Bool(true), "Whether the alerts of checks are notified."), drillSetting},
 	Functions: []model.Function{
 		{
 			Name: functionList, Right: model.RightView, Idempotent: true, Description: "Lists checks with their states and thresholds.",

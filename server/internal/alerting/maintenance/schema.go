@@ -30,12 +30,12 @@ var schema = model.Schema{
 	},
 	Form: form,
 	Settings: slices.Concat([]model.Setting{
-		setting(settingEnabled, model.Plain, model.TypeBool, model.Bool(true), "False switches the window off."),
+		model.Option(settingEnabled, model.Plain, model.Bool(true), "False switches the window off."),
 		model.TextOption("paths", model.HoldsPathList|model.CoversSubtrees, "Patterns separated by commas. The window covers matching contexts and definitions, and everything below them."),
-		setting("from", model.Plain, model.TypeTime, model.Value{}, "Not before this time. Without it, the time at which the window is stored."),
-		setting("until", model.Plain, model.TypeTime, model.Value{}, "Not after this time. A one-off window needs it."),
+		model.EmptyOption("from", model.Plain, model.TypeTime, "Not before this time. Without it, the time at which the window is stored."),
+		model.EmptyOption("until", model.Plain, model.TypeTime, "Not after this time. A one-off window needs it."),
 		model.TextOption("at", model.Plain, "Makes the window recur: the time of day when it starts, like 02:00."),
-		setting("duration", model.Plain, model.TypeDuration, model.Duration(0), "How long a recurring window lasts, at most 168h."),
+		model.Option("duration", model.Plain, model.Duration(0), "How long a recurring window lasts, at most 168h."),
 		model.TextOption("days", model.Plain, "The days on which it starts, like mon-fri or sat,sun; empty is every day."),
 		model.TextOption("timezone", model.Plain, "The time zone of at and days, like Europe/Berlin. Without it, the node's is stored."),
 		model.TextOption("comment", model.Plain, "What the window is for."),
@@ -60,8 +60,4 @@ var form = model.Form{
 	{Setting: "timezone", Syntax: model.SyntaxTimeZone},
 	{Setting: "ended_early", Internal: true},
 	{Setting: "gaps", Internal: true},
-}
-
-func setting(name string, means model.Meaning, t model.Type, defaultValue model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Means: means, Type: t, Default: defaultValue, Right: model.RightConfigure, Description: description}
 }

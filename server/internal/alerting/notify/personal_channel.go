@@ -20,10 +20,8 @@ const userMark = "@"
 
 const detailOnlyPersonal = "the channel has no recipients of its own, and delivers only to rotas and users"
 
-var personalSetting = model.Setting{
-	Name: contact.SettingPersonal, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
-	Description: "Whether it delivers to users' own addresses, for routes that name a rota or a user. It then needs no recipients of its own.",
-}
+var personalSetting = model.Option(contact.SettingPersonal, model.Plain, model.Bool(false),
+	"Whether it delivers to users' own addresses, for routes that name a rota or a user. It then needs no recipients of its own.").ForAdministrators()
 
 // newChannel validates the settings of a channel. It opens no connection.
 func newChannel(kind string, get settings) (*channel, error) {

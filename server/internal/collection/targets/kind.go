@@ -32,10 +32,6 @@ var inherited = slices.DeleteFunc(devices.Complete(prometheus.Driver{}.Schema())
 	return slices.Contains([]string{"url", "job", "instance", "labels", devices.SettingEnabled, devices.SettingParent}, s.Name)
 })
 
-func text(name string, means model.Meaning, defaultValue, description string) model.Setting {
-	return model.Setting{Name: name, Means: means, Type: model.TypeString, Default: model.String(defaultValue), Right: model.RightConfigure, Description: description}
-}
-
 var schema = model.Schema{
 	Kind: Kind, Description: "Prometheus scrape targets from static lists, files or HTTP service discovery. Each becomes a device below it.",
 	Traits: model.Traits{
@@ -45,23 +41,20 @@ var schema = model.Schema{
 	},
 	Form: form,
 	Settings: slices.Concat([]model.Setting{
-		text("static_configs", model.Plain, "", "Fixed targets, as a YAML list like that of prometheus.yml."),
-		{Name: "files", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister, Local: true,
-			Description: "Comma-separated absolute paths of .json, .yml or .yaml files. A * in a file name matches several."},
-		text("url", model.Connects, "", "The URL of an HTTP service discovery, or several, one on each line."),
-		{Name: "refresh_interval", Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(30 * time.Second), Right: model.RightConfigure,
-			Description: "How often the files or the URL are read, 1s to 24h."},
-		{Name: "source_token", Type: model.TypeString, Secret: true, Right: model.RightConfigure,
-			Description: "Bearer token for url. A text with a space, like Token abc, is the whole Authorization header."},
-		text("source_user", model.Plain, "", "User name for basic authentication at url."),
-		{Name: "source_password", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "Password for basic authentication at url."},
-		text("source_ca", model.Plain, "", "Trusted CA certificates for url, as PEM text. Empty uses the system's CAs."),
-		text("job", model.Plain, "", "The label job of targets that have none. Empty uses the name of this context."),
-		text("scheme", model.Connects, "http", "Scheme of targets without the label __scheme__: http or https.").WeakenedBy("http"),
-		text("metrics_path", model.Plain, "/metrics", "Path of targets without the label __metrics_path__."),
-		text("params", model.Plain, "", "URL parameters of each scrape, as a YAML mapping like that of prometheus.yml."),
-		text("relabel_configs", model.Plain, "", "Rules that rewrite or drop targets, as a YAML list like that of prometheus.yml."),
-		text("credentials_for", model.Plain, "", "Comma-separated hosts that get token, password and client_key: names, *.DOMAIN, addresses, prefixes like 10.0.0.0/8, or * for all.").WeakenedBy("*"),
+		model.Option("static_configs", model.Plain, model.String(""), "Fixed targets, as a YAML list like that of prometheus.yml."),
+		model.Option("files", model.Plain, model.String(""), "Comma-separated absolute paths of .json, .yml or .yaml files. A * in a file name matches several.").AtItsNode(),
+		model.Option("url", model.Connects, model.String(""), "The URL of an HTTP service discovery, or several, one on each line."),
+		model.Option("refresh_interval", model.Plain, model.Duration(30*time.Second), "How often the files or the URL are read, 1s to 24h."),
+		model.SecretOption("source_token", "Bearer token for url. A text with a space, like Token abc, is the whole Authorization header."),
+		model.Option("source_user", model.Plain, model.String(""), "User name for basic authentication at url."),
+		model.SecretOption("source_password", "Password for basic authentication at url."),
+		model.Option("source_ca", model.Plain, model.String(""), "Trusted CA certificates for url, as PEM text. Empty uses the system's CAs."),
+		model.Option("job", model.Plain, model.String(""), "The label job of targets that have none. Empty uses the name of this context."),
+		model.Option("scheme", model.Connects, model.String("http"), "Scheme of targets without the label __scheme__: http or https.").WeakenedBy("http"),
+		model.Option("metrics_path", model.Plain, model.String("/metrics"), "Path of targets without the label __metrics_path__."),
+		model.Option("params", model.Plain, model.String(""), "URL parameters of each scrape, as a YAML mapping like that of prometheus.yml."),
+		model.Option("relabel_configs", model.Plain, model.String(""), "Rules that rewrite or drop targets, as a YAML list like that of prometheus.yml."),
+		model.Option("credentials_for", model.Plain, model.String(""), "Comma-separated hosts that get token, password and client_key: names, *.DOMAIN, addresses, prefixes like 10.0.0.0/8, or * for all.").WeakenedBy("*"),
 	}, inherited, runas.Settings),
 	Variables: []model.Variable{
 		{Name: "state", Type: model.TypeString, Description: "ok; incomplete if some targets are not scraped as listed; failing if a source cannot be read, and no device is removed."},

@@ -33,10 +33,8 @@ const (
 
 // AuditSettings declares the audit log's settings of /system.
 var AuditSettings = []model.Setting{
-	{Name: SettingAuditRows, Means: model.Retention, Type: model.TypeInt64, Right: model.RightAdminister, Local: true, Default: model.Int64(defaultAuditRows),
-		Description: "Number of rows that the audit log keeps, 1000 to 100000000. A row takes about 400 bytes."},
-	{Name: SettingAuditAge, Means: model.Retention, Type: model.TypeDuration, Right: model.RightAdminister, Local: true, Default: model.Duration(defaultAuditAge),
-		Description: "How long the audit log keeps a row, 24h to 876000h. The newest 1000 rows are always kept."},
+	model.Option(SettingAuditRows, model.Retention, model.Int64(defaultAuditRows), "Number of rows that the audit log keeps, 1000 to 100000000. A row takes about 400 bytes.").AtItsNode(),
+	model.Option(SettingAuditAge, model.Retention, model.Duration(defaultAuditAge), "How long the audit log keeps a row, 24h to 876000h. The newest 1000 rows are always kept.").AtItsNode(),
 }
 
 // AuditFunctions declares the audit log's functions of /system.

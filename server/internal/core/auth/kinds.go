@@ -31,10 +31,7 @@ var ruleColumns = []model.Column{{Name: "pattern", Type: model.TypeString}, {Nam
 var relatedColumn = model.Column{Name: "related", Type: model.TypeBool}
 
 func rulesSetting(description string) model.Setting {
-	return model.Setting{
-		Name: SettingRules, Means: model.HoldsGrants, Type: model.TypeTable, Right: model.RightAdminister, Default: model.TableValue(&model.Table{Columns: ruleColumns}),
-		Description: description + " The first rule whose pattern matches a path decides.",
-	}
+	return model.Option(SettingRules, model.HoldsGrants, model.TableValue(&model.Table{Columns: ruleColumns}), description+" The first rule whose pattern matches a path decides.").ForAdministrators()
 }
 
 // NotUndone is why an undo leaves the kinds that decide who has access.
@@ -48,18 +45,13 @@ var UserSchema = model.Schema{
 	},
 	Form: userForm,
 	Settings: append([]model.Setting{
-		{Name: SettingPassword, Type: model.TypeString, Secret: true, Right: model.RightAdminister,
-			Description: "10 to 256 bytes, stored only as an argon2id hash. If unset, the user cannot log in with a password."},
-		{Name: SettingEnabled, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
-			Description: "If false, the user's sessions end, logins are refused and API tokens are suspended."},
-		{Name: SettingRoles, Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister,
-			Description: "Role names, separated by commas. Their rules apply after the user's own, in this order."},
+		model.SecretOption(SettingPassword, "10 to 256 bytes, stored only as an argon2id hash. If unset, the user cannot log in with a password.").ForAdministrators(),
+		model.Option(SettingEnabled, model.Plain, model.Bool(true), "If false, the user's sessions end, logins are refused and API tokens are suspended.").ForAdministrators(),
+		model.Option(SettingRoles, model.Plain, model.String(""), "Role names, separated by commas. Their rules apply after the user's own, in this order.").ForAdministrators(),
 		userRateSetting(),
 		rulesSetting("The user's access rules: a pattern and a right (none, view, operate, configure, administer)."),
-	}, append(contact.Settings(), model.Setting{
-		Name: SettingTunnels, Means: model.Risk, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Local: true,
-		Description: "Whether the user may open tunnels to the devices that they can configure. Only this node's administrators of /** can grant it.",
-	})...),
+	}, append(contact.Settings(), model.Option(SettingTunnels, model.Risk, model.Bool(false),
+		"Whether the user may open tunnels to the devices that they can configure. Only this node's administrators of /** can grant it.").AtItsNode())...),
 	Functions: []model.Function{{
 		Name: FunctionCreateToken, Right: model.RightAdminister, Local: true,
 		Description: "Creates an API token that acts as this user. The token is shown only once.",
@@ -94,7 +86,7 @@ var foreignSchema = model.Schema{
 		Tenants: model.Refused, Displays: model.ShowsState, Undo: NotUndone,
 	},
 	Settings: []model.Setting{
-		{Name: SettingPerson, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "The user and their node, such as alice@hq."},
+		model.TextOption(SettingPerson, model.Plain, "The user and their node, such as alice@hq.").ForAdministrators(),
 		rulesSetting("The most that the user may do here: a pattern and a right."),
 	},
 }

@@ -37,21 +37,17 @@ const (
 // LimitSettings returns the rate limit settings of /system.
 func LimitSettings() []model.Setting {
 	return []model.Setting{
-		{Name: SettingAPIRate, Means: model.Plain, Type: model.TypeInt64, Unit: "1/s", Right: model.RightAdminister, Default: model.Int64(defaultAPIRate),
-			Description: "Sustained API requests per second allowed for each session and token. 0 means no limit."},
-		{Name: SettingAPIBurst, Means: model.Plain, Type: model.TypeInt64, Right: model.RightAdminister, Default: model.Int64(defaultAPIBurst),
-			Description: "API requests that an idle session or token may make in one burst."},
-		{Name: SettingAPIStreams, Means: model.Plain, Type: model.TypeInt64, Right: model.RightAdminister, Default: model.Int64(defaultAPIStreams),
-			Description: "Open streams (watch, follow, export) allowed for each session and token. With 0, only the node's overall limit applies."},
+		model.Option(SettingAPIRate, model.Plain, model.Int64(defaultAPIRate), "Sustained API requests per second allowed for each session and token. 0 means no limit.").In("1/s").ForAdministrators(),
+		model.Option(SettingAPIBurst, model.Plain, model.Int64(defaultAPIBurst), "API requests that an idle session or token may make in one burst.").ForAdministrators(),
+		model.Option(SettingAPIStreams, model.Plain, model.Int64(defaultAPIStreams),
+			"Open streams (watch, follow, export) allowed for each session and token. With 0, only the node's overall limit applies.").ForAdministrators(),
 	}
 }
 
 // userRateSetting returns a user's api_rate setting.
 func userRateSetting() model.Setting {
-	return model.Setting{
-		Name: SettingAPIRate, Means: model.Plain, Type: model.TypeInt64, Unit: "1/s", Right: model.RightAdminister, Default: model.Int64(0),
-		Description: "API requests per second allowed for each of the user's sessions and tokens, with bursts of twice that. 0 uses the node's limit.",
-	}
+	return model.Option(SettingAPIRate, model.Plain, model.Int64(0),
+		"API requests per second allowed for each of the user's sessions and tokens, with bursts of twice that. 0 uses the node's limit.").In("1/s").ForAdministrators()
 }
 
 // CheckLimits refuses rate limit settings that are out of range.

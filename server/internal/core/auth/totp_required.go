@@ -11,10 +11,7 @@ import (
 const settingRequireTOTP = "require_totp"
 
 // SignInSettings are the sign-in settings of /system.
-var SignInSettings = []model.Setting{{
-	Name: settingRequireTOTP, Means: model.Safeguard, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Local: true,
-	Description: "Whether users who sign in with a password can do nothing but set up TOTP until they have it.",
-}}
+var SignInSettings = []model.Setting{model.Option(settingRequireTOTP, model.Safeguard, model.Bool(false), "Whether users who sign in with a password can do nothing but set up TOTP until they have it.").AtItsNode()}
 
 // untilEnrolled is the scope of a session that must set up TOTP. Clients recognise it in Who.
 var untilEnrolled = (*access.Scope)(nil).Within("TOTP is required", []access.Rule{{Pattern: model.MustPattern("/**"), Right: model.RightNone}})

@@ -13,10 +13,8 @@ const MarkRemedy = "set /system:" + SettingIsWorker + " to true on the worker"
 
 // SystemSettings are the settings that this package adds to /system. Links carry at most configure,
 // so a front node can read SettingIsWorker but cannot set it.
-var SystemSettings = []model.Setting{{
-	Name: SettingIsWorker, Means: model.Risk, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
-	Description: "Whether a front node may place tenants here. If so, links can create below /tenants/NAME only while that is a tenant.",
-}}
+var SystemSettings = []model.Setting{model.Option(SettingIsWorker, model.Risk, model.Bool(false),
+	"Whether a front node may place tenants here. If so, links can create below /tenants/NAME only while that is a tenant.").ForAdministrators()}
 
 // IsWorker reports whether SettingIsWorker is set at the node whose tree is at root: this one or a
 // mounted one.

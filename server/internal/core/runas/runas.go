@@ -23,8 +23,8 @@ const (
 
 // Settings are to be added to the schema of a kind that has an author.
 var Settings = []model.Setting{
-	{Name: SettingAuthor, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "Written by the node: the user whose rights apply."},
-	{Name: SettingPrincipal, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "Written by the node: the author's identity."},
+	model.TextOption(SettingAuthor, model.Plain, "Written by the node: the user whose rights apply."),
+	model.TextOption(SettingPrincipal, model.Plain, "Written by the node: the author's identity."),
 }
 
 // Author is the user with whose rights a definition reads and acts.

@@ -16,10 +16,9 @@ const (
 
 // MountSettings declares them.
 var MountSettings = []model.Setting{
-	{Name: SettingSiteTags, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister,
-		Description: "Tags that this node gives the site, one KEY=VALUE per line. They override the tags of the site's /system."},
-	{Name: SettingIgnoreTags, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
-		Description: "Whether all fleet assignments ignore the tags that the site gives itself. Those tags never select an assignment that has secrets."},
+	model.TextOption(SettingSiteTags, model.Plain, "Tags that this node gives the site, one KEY=VALUE per line. They override the tags of the site's /system.").ForAdministrators(),
+	model.Option(SettingIgnoreTags, model.Plain, model.Bool(false),
+		"Whether all fleet assignments ignore the tags that the site gives itself. Those tags never select an assignment that has secrets.").ForAdministrators(),
 }
 
 // ForAssignments is At for the root of a site, but ignores the tags from behind a mount that has

@@ -47,10 +47,8 @@ var EventsSchema = model.Schema{
 	Traits: model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed},
 	Form:   form,
 	Settings: []model.Setting{
-		{Name: SettingKeepFor, Means: model.Retention, Type: model.TypeDuration, Right: model.RightConfigure, Default: model.Duration(30 * 24 * time.Hour),
-			Description: "How long events are stored, at least 1m. With 0, only the size limit applies."},
-		{Name: settingMaxBytes, Means: model.Retention, Type: model.TypeInt64, Unit: "B", Right: model.RightConfigure, Default: model.Int64(0),
-			Description: "Maximum size of the log, at least 8388608 (8 MiB). 0 means a quarter of the disk. The oldest events are deleted first."},
+		model.Option(SettingKeepFor, model.Retention, model.Duration(30*24*time.Hour), "How long events are stored, at least 1m. With 0, only the size limit applies."),
+		model.Option(settingMaxBytes, model.Retention, model.Int64(0), "Maximum size of the log, at least 8388608 (8 MiB). 0 means a quarter of the disk. The oldest events are deleted first.").In("B"),
 		shipper.Setting("Whether JSON that is sent to this log over HTTP or MQTT is also read with the keys of journald, syslog-ng and other log shippers."),
 	},
 	Variables: []model.Variable{

@@ -40,14 +40,13 @@ const (
 )
 
 var BackupSettings = []model.Setting{
-	{Name: SettingBackupDir, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true, Default: model.String(DefaultDir),
-		Description: "Directory on the host for the node's own backups, best on another disk; empty for none. By default, only the settings are backed up on a schedule, into the data directory."},
-	{Name: SettingBackupEvery, Means: model.Plain, Type: model.TypeDuration, Right: model.RightAdminister, Local: true, Default: model.Duration(24 * time.Hour),
-		Description: "Interval between backups in backup_dir, at least 1m. 0 makes backups only when the backup function is called."},
-	{Name: SettingBackupKeep, Means: model.Retention, Type: model.TypeInt64, Right: model.RightAdminister, Local: true, Default: model.Int64(7),
-		Description: "Number of backups to keep in backup_dir, from 1 to 1000. The newest are kept."},
-	{Name: SettingBackupEvents, Means: model.Safeguard, Type: model.TypeBool, Right: model.RightAdminister, Local: true, Default: model.Bool(true),
-		Description: "Include the event and alert logs in the backups in backup_dir, as far as there is space. Scheduled backups have them only once backup_dir is set."},
+	model.Option(SettingBackupDir, model.Plain, model.String(DefaultDir),
+		"Directory on the host for the node's own backups, best on another disk; empty for none. By default, only the settings are backed up on a schedule, into the data directory.").AtItsNode(),
+	model.Option(SettingBackupEvery, model.Plain, model.Duration(24*time.Hour),
+		"Interval between backups in backup_dir, at least 1m. 0 makes backups only when the backup function is called.").AtItsNode(),
+	model.Option(SettingBackupKeep, model.Retention, model.Int64(7), "Number of backups to keep in backup_dir, from 1 to 1000. The newest are kept.").AtItsNode(),
+	model.Option(SettingBackupEvents, model.Safeguard, model.Bool(true),
+		"Include the event and alert logs in the backups in backup_dir, as far as there is space. Scheduled backups have them only once backup_dir is set.").AtItsNode(),
 }
 
 var BackupVariables = []model.Variable{
@@ -358,7 +357,5 @@ func (b *Backups) CheckSettings(p *controller.Proposal) error {
 // SettingSendEvery is the minimum interval between backups for consumers.
 const SettingSendEvery = "backup_up_every"
 
-var SendSettings = []model.Setting{{
-	Name: SettingSendEvery, Means: model.Plain, Type: model.TypeDuration, Right: model.RightAdminister, Default: model.Duration(10 * time.Minute),
-	Description: "Minimum interval between backups sent to consumers, at least 1s. A backup is made when settings change, and once a day.",
-}}
+var SendSettings = []model.Setting{model.Option(SettingSendEvery, model.Plain, model.Duration(10*time.Minute),
+	"Minimum interval between backups sent to consumers, at least 1s. A backup is made when settings change, and once a day.").ForAdministrators()}

@@ -46,10 +46,6 @@ const (
 
 var folder = model.MustPath("/fleet")
 
-func setting(name string, means model.Meaning, t model.Type, defaultValue model.Value, description string) model.Setting {
-	return model.Setting{Name: name, Means: means, Type: t, Default: defaultValue, Right: model.RightConfigure, Secret: name == settingSecrets, Description: description}
-}
-
 var schema = model.Schema{
 	Kind: kindAssignment, Description: "Keeps a settings file and device profiles applied at the sites below this node.",
 	Traits: model.Traits{
@@ -59,18 +55,18 @@ var schema = model.Schema{
 	},
 	Form: form,
 	Settings: slices.Concat([]model.Setting{
-		setting(settingSites, model.HoldsPathList, model.TypeString, model.Value{}, "Patterns of the paths where sites are mounted, separated by commas, like /regions/*/sites/*."),
-		setting(settingTags, model.Plain, model.TypeString, model.Value{}, "Only sites whose tags match, like env=prod."),
-		setting(settingFile, model.HoldsAddress, model.TypeString, model.Value{}, "A settings file, with paths as each site has them."),
-		setting(settingProfiles, model.Plain, model.TypeString, model.Value{}, "Names of device profiles below /profiles, separated by commas."),
-		setting(settingSecrets, model.Plain, model.TypeString, model.Value{}, "YAML with the values of the file's secrets, by name."),
-		setting(settingEnforce, model.Safeguard, model.TypeBool, model.Bool(false), "Whether changes made at a site are reverted. Otherwise they are shown as drift."),
-		setting(settingEnabled, model.Plain, model.TypeBool, model.Bool(true), "False only shows what would change."),
-		setting(settingRenewed, model.Plain, model.TypeTime, model.Value{}, "Written by the node: when secrets was last set."),
+		model.TextOption(settingSites, model.HoldsPathList, "Patterns of the paths where sites are mounted, separated by commas, like /regions/*/sites/*."),
+		model.TextOption(settingTags, model.Plain, "Only sites whose tags match, like env=prod."),
+		model.TextOption(settingFile, model.HoldsAddress, "A settings file, with paths as each site has them."),
+		model.TextOption(settingProfiles, model.Plain, "Names of device profiles below /profiles, separated by commas."),
+		model.SecretOption(settingSecrets, "YAML with the values of the file's secrets, by name."),
+		model.Option(settingEnforce, model.Safeguard, model.Bool(false), "Whether changes made at a site are reverted. Otherwise they are shown as drift."),
+		model.Option(settingEnabled, model.Plain, model.Bool(true), "False only shows what would change."),
+		model.EmptyOption(settingRenewed, model.Plain, model.TypeTime, "Written by the node: when secrets was last set."),
 	}, runas.Settings, []model.Setting{
-		setting(settingStaged, model.Safeguard, model.TypeBool, model.Value{}, "Whether a change goes to three sites first, and to the rest in rings once those have passed a trial. If unset, it does when it affects more than three sites."),
-		setting(settingResetOmitted, model.Risk, model.TypeBool, model.Bool(false), "Whether all settings that the file omits return to their defaults, also in contexts that the assignment did not create."),
-		setting(settingFileRevision, model.Plain, model.TypeInt64, model.Int64(0), "Written by the node: which defaults file was written for. Contexts that it creates keep their time zones and paths after an upgrade."),
+		model.EmptyOption(settingStaged, model.Safeguard, model.TypeBool, "Whether a change goes to three sites first, and to the rest in rings once those have passed a trial. If unset, it does when it affects more than three sites."),
+		model.Option(settingResetOmitted, model.Risk, model.Bool(false), "Whether all settings that the file omits return to their defaults, also in contexts that the assignment did not create."),
+		model.Option(settingFileRevision, model.Plain, model.Int64(0), "Written by the node: which defaults file was written for. Contexts that it creates keep their time zones and paths after an upgrade."),
 	}),
 	Variables: []model.Variable{
 		{Name: "matched", Type: model.TypeInt64, Description: "How many sites it is assigned to."},

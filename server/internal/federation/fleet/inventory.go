@@ -31,10 +31,7 @@ const (
 // What the fleet adds to /system. The setting is local, and so invisible to other nodes; the
 // variable fleet_managed tells them its value.
 var (
-	SystemSettings = []model.Setting{{
-		Name: settingAccept, Means: model.Risk, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Local: true,
-		Description: "Whether the nodes above may apply their fleet assignments here, as far as the export allows.",
-	}}
+	SystemSettings  = []model.Setting{model.Option(settingAccept, model.Risk, model.Bool(false), "Whether the nodes above may apply their fleet assignments here, as far as the export allows.").AtItsNode()}
 	SystemVariables = []model.Variable{
 		{Name: variablePlatform, Type: model.TypeString, Description: "The operating system and the CPU architecture."},
 		{Name: variableAddresses, Type: model.TypeString, Description: "The IP addresses of the host, without loopback and link-local ones."},

@@ -78,18 +78,18 @@ var linkSchema = model.Schema{
 	},
 	Form: linkForm,
 	Settings: slices.Concat([]model.Setting{
-		{Name: links.SettingPeer, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "ID of the other node; empty while nobody has joined."},
-		{Name: links.SettingPeerName, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "This node's name for the other node."},
-		{Name: links.SettingRole, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "This node's role: consumer or provider."},
-		{Name: links.SettingDials, Means: model.Plain, Type: model.TypeBool, Right: model.RightAdminister, Description: "Whether this node opens the connections."},
-		{Name: links.SettingAddresses, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "Addresses of the other node, as host:port or https://host, separated by commas, the preferred one first."},
+		model.TextOption(links.SettingPeer, model.Plain, "ID of the other node; empty while nobody has joined.").AtItsNode(),
+		model.TextOption(links.SettingPeerName, model.Plain, "This node's name for the other node.").ForAdministrators(),
+		model.TextOption(links.SettingRole, model.Plain, "This node's role: consumer or provider.").AtItsNode(),
+		model.EmptyOption(links.SettingDials, model.Plain, model.TypeBool, "Whether this node opens the connections.").ForAdministrators(),
+		model.TextOption(links.SettingAddresses, model.Plain, "Addresses of the other node, as host:port or https://host, separated by commas, the preferred one first.").ForAdministrators(),
 		links.ProxySettings[0], links.ProxySettings[1], links.ProxySettings[2],
-		{Name: auth.SettingEnabled, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister, Description: "Set to false to disconnect the link until it is enabled again."},
-		{Name: links.SettingRevoked, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Description: "Set to true to end the link permanently."},
-		{Name: links.SettingRoots, Means: model.Plain, Type: model.TypeBytes, Right: model.RightAdminister, Local: true, Description: "The other node's pinned root CA certificate, in DER format."},
+		model.Option(auth.SettingEnabled, model.Plain, model.Bool(true), "Set to false to disconnect the link until it is enabled again.").ForAdministrators(),
+		model.Option(links.SettingRevoked, model.Plain, model.Bool(false), "Set to true to end the link permanently.").ForAdministrators(),
+		model.EmptyOption(links.SettingRoots, model.Plain, model.TypeBytes, "The other node's pinned root CA certificate, in DER format.").AtItsNode(),
 		{Name: links.SettingInvitation, Type: model.TypeBytes, Secret: true, Right: model.RightAdminister, Local: true, Description: "SHA-256 of the invitation's secret."},
-		{Name: links.SettingInvitedTill, Means: model.Plain, Type: model.TypeTime, Right: model.RightAdminister, Local: true, Description: "When the invitation expires."},
-		{Name: links.SettingInvitedBy, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "Who made the invitation."},
+		model.EmptyOption(links.SettingInvitedTill, model.Plain, model.TypeTime, "When the invitation expires.").AtItsNode(),
+		model.TextOption(links.SettingInvitedBy, model.Plain, "Who made the invitation.").AtItsNode(),
 		{Name: links.SettingAttempt, Type: model.TypeBytes, Secret: true, Right: model.RightAdminister, Local: true, Description: "Identifies the attempt that redeemed the invitation, so that it can be retried."},
 	}, []model.Setting{links.BeatSetting}, offsite.KeepSettings, links.LifeSettings, links.MemberSettings, []model.Setting{links.ServerNameSetting}, links.ApprovalSettings),
 	Variables: slices.Concat([]model.Variable{
@@ -130,27 +130,18 @@ var ExportSchema = model.Schema{
 	},
 	Form: exportForm,
 	Settings: slices.Concat([]model.Setting{
-		{Name: controller.SettingLinks, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "Names of the links that get this export, separated by commas."},
-		{Name: links.SettingPaths, Means: model.HoldsGrants, Type: model.TypeString, Default: model.String("/**"), Right: model.RightAdminister, Description: "Path patterns to export, separated by commas."},
-		{Name: links.SettingRight, Means: model.Plain, Type: model.TypeString, Default: model.String("view"), Right: model.RightAdminister, Description: "The highest right granted: view, operate, configure or administer."},
-		{Name: links.SettingRoot, Means: model.HoldsGrants, Type: model.TypeString, Default: model.String("/"), Right: model.RightAdminister, Description: "The path that the other node sees as the root."},
-		{Name: links.SettingKinds, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "Export only contexts of these kinds, separated by commas. Empty means all kinds."},
-		{Name: links.SettingExceptKinds, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "Do not export contexts of these kinds."},
-		{Name: links.SettingSecrets, Means: model.Risk, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Description: "Whether the other node can see that secret settings exist, and write them. It can never read them."},
-		{Name: links.SettingPeople, Means: model.Risk, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister, Description: "Whether users and roles are exported."},
-	}, links.EntitySettings, links.ConsentSettings(), []model.Setting{{
-		Name: access.SettingSupport, Means: model.Risk, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
-		Description: "Whether administrators at the other node can read the log of this node and of those below it, restart them and test their networks. It needs the right configure.",
-	}, {
-		Name: tunnel.SettingAllow, Means: model.Risk, Type: model.TypeString, Right: model.RightAdminister,
-		Description: "Addresses or subnets that tunnels may reach, each with one port, such as 10.0.0.0/24:22, separated by commas. " +
-			"Any entry, or the word below, also passes tunnels on to the nodes below. It needs the right configure.",
-	}, {
-		Name: tunnel.SettingUntil, Means: model.Plain, Type: model.TypeTime, Right: model.RightAdminister, Description: "When allow_tunnel ends. By default it does not.",
-	}, {
-		Name: links.SettingChanges, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
-		Description: "Whether the other node can see who has changed the exported settings, with their old values.",
-	}}),
+		model.TextOption(controller.SettingLinks, model.Plain, "Names of the links that get this export, separated by commas.").ForAdministrators(),
+		model.Option(links.SettingPaths, model.HoldsGrants, model.String("/**"), "Path patterns to export, separated by commas.").ForAdministrators(),
+		model.Option(links.SettingRight, model.Plain, model.String("view"), "The highest right granted: view, operate, configure or administer.").ForAdministrators(),
+		model.Option(links.SettingRoot, model.HoldsGrants, model.String("/"), "The path that the other node sees as the root.").ForAdministrators(),
+		model.TextOption(links.SettingKinds, model.Plain, "Export only contexts of these kinds, separated by commas. Empty means all kinds.").ForAdministrators(),
+		model.TextOption(links.SettingExceptKinds, model.Plain, "Do not export contexts of these kinds.").ForAdministrators(),
+		model.Option(links.SettingSecrets, model.Risk, model.Bool(false), "Whether the other node can see that secret settings exist, and write them. It can never read them.").ForAdministrators(),
+		model.Option(links.SettingPeople, model.Risk, model.Bool(false), "Whether users and roles are exported.").ForAdministrators(),
+	}, links.EntitySettings, links.ConsentSettings(), []model.Setting{model.Option(access.SettingSupport, model.Risk, model.Bool(false),
+		"Whether administrators at the other node can read the log of this node and of those below it, restart them and test their networks. It needs the right configure.").ForAdministrators(), model.TextOption(tunnel.SettingAllow, model.Risk,
+		"Addresses or subnets that tunnels may reach, each with one port, such as 10.0.0.0/24:22, separated by commas. "+
+			"Any entry, or the word below, also passes tunnels on to the nodes below. It needs the right configure.").ForAdministrators(), model.EmptyOption(tunnel.SettingUntil, model.Plain, model.TypeTime, "When allow_tunnel ends. By default it does not.").ForAdministrators(), model.Option(links.SettingChanges, model.Plain, model.Bool(true), "Whether the other node can see who has changed the exported settings, with their old values.").ForAdministrators()}),
 	Functions: []model.Function{links.PreviewFunction},
 }
 
@@ -162,9 +153,9 @@ var mountSchema = model.Schema{
 	},
 	Form: mountForm,
 	Settings: slices.Concat([]model.Setting{
-		{Name: controller.SettingLink, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "Name of the link."},
-		{Name: links.SettingExport, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "Name of the other node's export. Empty means its only export, or the one created with the link."},
-		{Name: controller.SettingPath, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "Where to mount the tree. This node must have no contexts of its own there."},
+		model.TextOption(controller.SettingLink, model.Plain, "Name of the link.").ForAdministrators(),
+		model.TextOption(links.SettingExport, model.Plain, "Name of the other node's export. Empty means its only export, or the one created with the link.").ForAdministrators(),
+		model.TextOption(controller.SettingPath, model.Plain, "Where to mount the tree. This node must have no contexts of its own there.").ForAdministrators(),
 		links.PaceSettings[0], links.PaceSettings[1], links.MemorySetting, replication.CopySetting, replication.CopyWhereSetting,
 	}, links.PermitSettings, tags.MountSettings),
 	Variables: []model.Variable{

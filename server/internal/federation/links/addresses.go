@@ -59,10 +59,8 @@ func (l *Links) listensAt() []string {
 const SettingServerName = "server_name"
 
 // ServerNameSetting declares it.
-var ServerNameSetting = model.Setting{
-	Name: SettingServerName, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightAdminister,
-	Description: "Whether the first attempt to dial sends the host's name (SNI). If that attempt fails, the other choice is tried.",
-}
+var ServerNameSetting = model.Option(SettingServerName, model.Plain, model.Bool(false),
+	"Whether the first attempt to dial sends the host's name (SNI). If that attempt fails, the other choice is tried.").ForAdministrators()
 
 // distinct concatenates lists of addresses, without duplicates.
 func distinct(lists ...[]string) (all []string) {

@@ -30,12 +30,11 @@ const SecretWithheld = "is a secret, and no person has approved the probe"
 
 // ApprovalSettings declares those settings.
 var ApprovalSettings = []model.Setting{
-	{Name: SettingApproval, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true,
-		Description: "For a probe that joined with a reusable invitation: waiting, automatic (it gets no secrets) or approved."},
-	{Name: SettingJoinedWith, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "Name of the reusable invitation that the probe used."},
-	{Name: SettingJoinedFrom, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "Network address from which it used that invitation."},
-	{Name: SettingJoinedAt, Means: model.Plain, Type: model.TypeTime, Right: model.RightAdminister, Local: true, Description: "When it used that invitation."},
-	{Name: SettingPendingMount, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "Where a waiting probe will be mounted once it is approved."},
+	model.TextOption(SettingApproval, model.Plain, "For a probe that joined with a reusable invitation: waiting, automatic (it gets no secrets) or approved.").AtItsNode(),
+	model.TextOption(SettingJoinedWith, model.Plain, "Name of the reusable invitation that the probe used.").AtItsNode(),
+	model.TextOption(SettingJoinedFrom, model.Plain, "Network address from which it used that invitation.").AtItsNode(),
+	model.EmptyOption(SettingJoinedAt, model.Plain, model.TypeTime, "When it used that invitation.").AtItsNode(),
+	model.TextOption(SettingPendingMount, model.Plain, "Where a waiting probe will be mounted once it is approved.").AtItsNode(),
 }
 
 // ApprovalOf returns a link's SettingApproval.

@@ -34,19 +34,16 @@ const (
 
 // PermitSettings declares the enrolment policy settings of a mount.
 var PermitSettings = []model.Setting{
-	{Name: SettingEnrol, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
-		Description: "Whether to accept nodes that the other node has mounted."},
-	{Name: SettingEnrolPaths, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister,
-		Description: "Path patterns below the mount where such nodes may be mounted, separated by commas. Empty means anywhere."},
-	{Name: settingEnrolNodes, Means: model.Plain, Type: model.TypeInt64, Right: model.RightAdminister, Description: "Maximum number of nodes accepted from behind the other node. Empty means no limit."},
-	{Name: settingEnrolHops, Means: model.Plain, Type: model.TypeInt64, Right: model.RightAdminister,
-		Description: "Maximum number of nodes between the other node and the owner of a context, 0 to 16. Empty means no limit."},
-	{Name: settingEnrolUntil, Means: model.Plain, Type: model.TypeTime, Right: model.RightAdminister, Description: "No new nodes are accepted after this time. Existing ones stay."},
+	model.Option(SettingEnrol, model.Plain, model.Bool(true), "Whether to accept nodes that the other node has mounted.").ForAdministrators(),
+	model.TextOption(SettingEnrolPaths, model.Plain, "Path patterns below the mount where such nodes may be mounted, separated by commas. Empty means anywhere.").ForAdministrators(),
+	model.EmptyOption(settingEnrolNodes, model.Plain, model.TypeInt64, "Maximum number of nodes accepted from behind the other node. Empty means no limit.").ForAdministrators(),
+	model.EmptyOption(settingEnrolHops, model.Plain, model.TypeInt64, "Maximum number of nodes between the other node and the owner of a context, 0 to 16. Empty means no limit.").ForAdministrators(),
+	model.EmptyOption(settingEnrolUntil, model.Plain, model.TypeTime, "No new nodes are accepted after this time. Existing ones stay.").ForAdministrators(),
 }
 
 var LinksSettings = []model.Setting{
-	{Name: SettingRevokedIDs, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true,
-		Description: "IDs of nodes that are rejected on every route, separated by commas, each followed by its name if known. `banyan nodes revoke` adds to the list."},
+	model.TextOption(SettingRevokedIDs, model.Plain,
+		"IDs of nodes that are rejected on every route, separated by commas, each followed by its name if known. `banyan nodes revoke` adds to the list.").AtItsNode(),
 	announceSetting,
 	acceptOnAPISetting,
 }

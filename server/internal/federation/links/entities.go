@@ -41,16 +41,15 @@ var sortsShown = []model.EntrySort{model.EntrySetting, model.EntryVariable, mode
 const EverySort = "settings,variables,functions"
 
 var EntitySettings = []model.Setting{
-	{Name: settingPreset, Means: model.Plain, Type: model.TypeString, Default: model.String(presetCustom), Right: model.RightAdminister,
-		Description: "whole-tree exports everything except secrets and users. alerts-only exports only alerts and their definitions. custom uses the other settings."},
-	{Name: SettingShows, Means: model.Plain, Type: model.TypeString, Default: model.String(EverySort), Right: model.RightAdminister,
-		Description: "The parts of each context to export: any of settings, variables and functions, separated by commas, or none."},
-	{Name: SettingEvents, Means: model.Plain, Type: model.TypeString, Default: model.String(model.SeverityDebug.String()), Right: model.RightAdminister,
-		Description: "Minimum severity of exported events: debug, info, notice, warning, error, critical or none."},
-	{Name: SettingHide, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister,
-		Description: "Individual settings, variables, functions and events to hide, separated by commas: NAME, or KIND:NAME for one kind of context."},
-	{Name: SettingRelated, Means: model.Plain, Type: model.TypeBool, Right: model.RightAdminister,
-		Description: "Whether the alerts, incidents, checks and maintenance windows of the exported devices and sites are exported too. With the right operate, the other node can then act on them. If unset, it can only view the alerts."},
+	model.Option(settingPreset, model.Plain, model.String(presetCustom),
+		"whole-tree exports everything except secrets and users. alerts-only exports only alerts and their definitions. custom uses the other settings.").ForAdministrators(),
+	model.Option(SettingShows, model.Plain, model.String(EverySort),
+		"The parts of each context to export: any of settings, variables and functions, separated by commas, or none.").ForAdministrators(),
+	model.Option(SettingEvents, model.Plain, model.String(model.SeverityDebug.String()),
+		"Minimum severity of exported events: debug, info, notice, warning, error, critical or none.").ForAdministrators(),
+	model.TextOption(SettingHide, model.Plain, "Individual settings, variables, functions and events to hide, separated by commas: NAME, or KIND:NAME for one kind of context.").ForAdministrators(),
+	model.EmptyOption(SettingRelated, model.Plain, model.TypeBool,
+		"Whether the alerts, incidents, checks and maintenance windows of the exported devices and sites are exported too. With the right operate, the other node can then act on them. If unset, it can only view the alerts.").ForAdministrators(),
 }
 
 // readEntities parses the settings that select each context's visible entries.

@@ -28,12 +28,10 @@ const (
 
 // LifeSettings declares the settings in which a link stores its peer's epoch history.
 var LifeSettings = []model.Setting{
-	{Name: SettingPeerEpoch, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true,
-		Description: "On a provider, the last accepted epoch (run) of the other node. Set by the node and cleared by readmit."},
-	{Name: SettingPeerRestores, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true,
-		Description: "The other node's restores from backup when it was last accepted. A node without them has been replaced, and is refused. Set by the node and cleared by readmit."},
-	{Name: SettingPeerLeft, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true,
-		Description: "Superseded epochs (runs) of the other node, which are not accepted again. Set by the node and cleared by readmit."},
+	model.TextOption(SettingPeerEpoch, model.Plain, "On a provider, the last accepted epoch (run) of the other node. Set by the node and cleared by readmit.").AtItsNode(),
+	model.TextOption(SettingPeerRestores, model.Plain,
+		"The other node's restores from backup when it was last accepted. A node without them has been replaced, and is refused. Set by the node and cleared by readmit.").AtItsNode(),
+	model.TextOption(SettingPeerLeft, model.Plain, "Superseded epochs (runs) of the other node, which are not accepted again. Set by the node and cleared by readmit.").AtItsNode(),
 }
 
 var LifeVariables = []model.Variable{{

@@ -41,20 +41,17 @@ const (
 )
 
 var PaceSettings = []model.Setting{
-	{Name: SettingInterval, Means: model.Plain, Type: model.TypeString, Default: model.String(intervalLive), Right: model.RightAdminister,
-		Description: "Update rate while nobody is watching: live (every sample), a minimum time between samples such as 10m, or never. Anything that is being watched, here or on a node above, is always live."},
-	{Name: settingDeadband, Means: model.Plain, Type: model.TypeFloat64, Default: model.Float64(0), Right: model.RightAdminister,
-		Description: "While nobody is watching, changes smaller than this are not sent."},
+	model.Option(SettingInterval, model.Plain, model.String(intervalLive),
+		"Update rate while nobody is watching: live (every sample), a minimum time between samples such as 10m, or never. Anything that is being watched, here or on a node above, is always live.").ForAdministrators(),
+	model.Option(settingDeadband, model.Plain, model.Float64(0), "While nobody is watching, changes smaller than this are not sent.").ForAdministrators(),
 }
 
 var WantedVariable = model.Variable{
 	Name: variableWanted, Type: model.TypeString, Description: "The update interval requested now, and the paths that have a different one.",
 }
 
-var BeatSetting = model.Setting{
-	Name: SettingBeat, Means: model.Plain, Type: model.TypeDuration, Right: model.RightAdminister,
-	Description: "Heartbeat interval, 1s to 5m. The default is the node's, normally 2s. The longer interval of the two nodes applies. An outage is detected after two intervals.",
-}
+var BeatSetting = model.EmptyOption(SettingBeat, model.Plain, model.TypeDuration,
+	"Heartbeat interval, 1s to 5m. The default is the node's, normally 2s. The longer interval of the two nodes applies. An outage is detected after two intervals.").ForAdministrators()
 
 var DetectionVariable = model.Variable{
 	Name: variableDetection, Type: model.TypeDuration, Description: "Time without a heartbeat reply after which the link counts as down: twice the agreed interval.",

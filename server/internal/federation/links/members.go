@@ -19,19 +19,11 @@ const (
 	SettingPeerMembers   = "peer_members"
 )
 
-var announceSetting = model.Setting{
-	Name: SettingAnnounce, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true,
-	Description: "Further addresses of this node, as host:port or https://host, separated by commas. Peers that dial it learn them, and new invitations contain them.",
-}
+var announceSetting = model.TextOption(SettingAnnounce, model.Plain,
+	"Further addresses of this node, as host:port or https://host, separated by commas. Peers that dial it learn them, and new invitations contain them.").AtItsNode()
 
 // MemberSettings declares those of a link.
-var MemberSettings = []model.Setting{{
-	Name: SettingFollowMembers, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
-	Description: "Also dial the addresses that the other node announces, such as those of its cluster's members.",
-}, {
-	Name: SettingPeerMembers, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Local: true,
-	Description: "The addresses that the other node last announced. Set by the node.",
-}}
+var MemberSettings = []model.Setting{model.Option(SettingFollowMembers, model.Plain, model.Bool(true), "Also dial the addresses that the other node announces, such as those of its cluster's members.").ForAdministrators(), model.TextOption(SettingPeerMembers, model.Plain, "The addresses that the other node last announced. Set by the node.").AtItsNode()}
 
 // Announced returns the addresses in /links:announce.
 func (l *Links) Announced() []string {

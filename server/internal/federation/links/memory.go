@@ -10,10 +10,8 @@ import (
 // large network from a memory exhaustion attack.
 const SettingMemory = "memory"
 
-var MemorySetting = model.Setting{
-	Name: SettingMemory, Means: model.Plain, Type: model.TypeInt64, Unit: "B", Right: model.RightAdminister,
-	Description: "Approximate memory limit for the mounted data. A context takes about 1.3 KiB, plus 64 bytes per variable. Above the limit the mount stays stale, and the link's other mounts keep working. Spare memory buffers unread samples, at 37 bytes each. The default is the least of 2 GiB, half of a configured memory limit, and three quarters of the machine's or container's memory.",
-}
+var MemorySetting = model.EmptyOption(SettingMemory, model.Plain, model.TypeInt64,
+	"Approximate memory limit for the mounted data. A context takes about 1.3 KiB, plus 64 bytes per variable. Above the limit the mount stays stale, and the link's other mounts keep working. Spare memory buffers unread samples, at 37 bytes each. The default is the least of 2 GiB, half of a configured memory limit, and three quarters of the machine's or container's memory.").In("B").ForAdministrators()
 
 const (
 	minMountMemory = 1 << 20

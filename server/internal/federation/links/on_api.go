@@ -13,10 +13,8 @@ import (
 // SettingAcceptOnAPI of /links lets other nodes link at the HTTPS address of the API.
 const SettingAcceptOnAPI = "accept_on_api"
 
-var acceptOnAPISetting = model.Setting{
-	Name: SettingAcceptOnAPI, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister, Local: true,
-	Description: "Also accept links at the HTTPS address of the API and the console, directly or as a WebSocket. Turning it off ends no connection that is open.",
-}
+var acceptOnAPISetting = model.Option(SettingAcceptOnAPI, model.Plain, model.Bool(true),
+	"Also accept links at the HTTPS address of the API and the console, directly or as a WebSocket. Turning it off ends no connection that is open.").AtItsNode()
 
 // AcceptsOnAPI reports whether links may arrive at the API's listener.
 func (l *Links) AcceptsOnAPI() bool {

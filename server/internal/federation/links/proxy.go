@@ -20,10 +20,10 @@ const (
 )
 
 var ProxySettings = []model.Setting{
-	{Name: SettingProxy, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister,
-		Description: "Proxy for outgoing connections: http://HOST:PORT, https://HOST:PORT or none. If empty, HTTPS_PROXY and NO_PROXY from the node's environment apply."},
-	{Name: SettingProxyUser, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister, Description: "User name for the proxy, if it requires one."},
-	{Name: settingProxyPassword, Type: model.TypeString, Secret: true, Right: model.RightAdminister, Description: "Password for the proxy."},
+	model.TextOption(SettingProxy, model.Plain,
+		"Proxy for outgoing connections: http://HOST:PORT, https://HOST:PORT or none. If empty, HTTPS_PROXY and NO_PROXY from the node's environment apply.").ForAdministrators(),
+	model.TextOption(SettingProxyUser, model.Plain, "User name for the proxy, if it requires one.").ForAdministrators(),
+	model.SecretOption(settingProxyPassword, "Password for the proxy.").ForAdministrators(),
 }
 
 var ProxyParameters = []model.Field{

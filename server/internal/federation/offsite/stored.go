@@ -33,10 +33,10 @@ const (
 
 // KeepSettings are the backup settings of a link.
 var KeepSettings = []model.Setting{
-	{Name: SettingBackupUp, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
-		Description: "On a provider with a recovery key: whether to send the consumer encrypted backups of this node. The consumer cannot read them, but this node can be restored from there."},
-	{Name: SettingKeepBackups, Means: model.RetentionOrNone, Type: model.TypeInt64, Unit: "B", Default: model.Int64(defaultKeepBackups), Right: model.RightAdminister,
-		Description: "On a consumer: maximum size of an encrypted backup of the other node that is stored here; 0 stores none. The newest two are kept."},
+	model.Option(SettingBackupUp, model.Plain, model.Bool(true),
+		"On a provider with a recovery key: whether to send the consumer encrypted backups of this node. The consumer cannot read them, but this node can be restored from there.").ForAdministrators(),
+	model.Option(SettingKeepBackups, model.RetentionOrNone, model.Int64(defaultKeepBackups),
+		"On a consumer: maximum size of an encrypted backup of the other node that is stored here; 0 stores none. The newest two are kept.").In("B").ForAdministrators(),
 }
 
 // KeepVariables are the backup variables of a link.

@@ -19,19 +19,15 @@ import (
 const SettingCopyEvents = "copy_events"
 
 // CopySetting declares SettingCopyEvents.
-var CopySetting = model.Setting{
-	Name: SettingCopyEvents, Means: model.Plain, Type: model.TypeString, Default: model.String(model.SeverityWarning.String()), Right: model.RightConfigure,
-	Description: "Minimum severity of the other node's events that are copied here: debug, info, notice, warning, error, critical or none. Earlier events are copied too, if it still has them.",
-}
+var CopySetting = model.Option(SettingCopyEvents, model.Plain, model.String(model.SeverityWarning.String()),
+	"Minimum severity of the other node's events that are copied here: debug, info, notice, warning, error, critical or none. Earlier events are copied too, if it still has them.")
 
 // SettingCopyWhere is a condition that a mount's events must meet to be copied.
 const SettingCopyWhere = "copy_where"
 
 // CopyWhereSetting declares SettingCopyWhere.
-var CopyWhereSetting = model.Setting{
-	Name: SettingCopyWhere, Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
-	Description: "An extra condition that copied events must meet, such as name == \"trap\" && fields.level < 0.2. path is relative to the mount. If you change it, events that it excluded before are fetched.",
-}
+var CopyWhereSetting = model.Option(SettingCopyWhere, model.Plain, model.String(""),
+	"An extra condition that copied events must meet, such as name == \"trap\" && fields.level < 0.2. path is relative to the mount. If you change it, events that it excluded before are fetched.")
 
 // CheckCopied validates a mount's copy_events setting.
 func CheckCopied(text string) error {

@@ -28,7 +28,7 @@ var schema = model.Schema{
 		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
 	},
 	Form:     form,
-	Settings: []model.Setting{{Name: SettingSource, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "The profile's YAML text."}},
+	Settings: []model.Setting{model.TextOption(SettingSource, model.Plain, "The profile's YAML text.")},
 }
 
 // profileController validates stored profiles.

@@ -64,10 +64,7 @@ var SystemVariables = []model.Variable{{
 const settingRelay = "relay_upgrades"
 
 // SystemSettings are added to /system.
-var SystemSettings = []model.Setting{{
-	Name: settingRelay, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister, Local: true,
-	Description: "Whether the node stores and passes on upgrades for the sites below it, even if it has no key for upgrades itself.",
-}}
+var SystemSettings = []model.Setting{model.Option(settingRelay, model.Plain, model.Bool(true), "Whether the node stores and passes on upgrades for the sites below it, even if it has no key for upgrades itself.").AtItsNode()}
 
 // SystemFunctions are added to /system.
 var SystemFunctions = []model.Function{

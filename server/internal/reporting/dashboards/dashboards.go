@@ -26,10 +26,10 @@ var dashboardSchema = model.Schema{
 	Traits: model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed},
 	Form:   form,
 	Settings: []model.Setting{
-		{Name: "description", Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "What it is for, in a sentence."},
-		{Name: settingRange, Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(6 * time.Hour), Right: model.RightConfigure, Description: "How far back its charts reach when it is opened."},
-		{Name: settingWidgets, Means: model.HoldsCode, Type: model.TypeString, Default: model.String("[]"), Right: model.RightConfigure, Description: "The widgets as a JSON list. Paths are those of the node that stores the dashboard."},
-		{Name: settingVariables, Means: model.HoldsCode, Type: model.TypeString, Default: model.String("[]"), Right: model.RightConfigure, Description: "The contexts that a viewer picks, as a JSON list of names and patterns. Widgets refer to one as ${name}."},
+		model.TextOption("description", model.Plain, "What it is for, in a sentence."),
+		model.Option(settingRange, model.Plain, model.Duration(6*time.Hour), "How far back its charts reach when it is opened."),
+		model.Option(settingWidgets, model.HoldsCode, model.String("[]"), "The widgets as a JSON list. Paths are those of the node that stores the dashboard."),
+		model.Option(settingVariables, model.HoldsCode, model.String("[]"), "The contexts that a viewer picks, as a JSON list of names and patterns. Widgets refer to one as ${name}."),
 	},
 }
 
@@ -37,7 +37,7 @@ var planSchema = model.Schema{
 	Kind: picture.Kind, Description: "A floor plan or diagram on which a dashboard places values.",
 	Traits: model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed},
 	Settings: []model.Setting{
-		{Name: settingImage, Means: model.Plain, Type: model.TypeBytes, Right: model.RightConfigure, Description: "An SVG, PNG or JPEG file of at most 512 KiB. SVG is stored sanitised."},
+		model.EmptyOption(settingImage, model.Plain, model.TypeBytes, "An SVG, PNG or JPEG file of at most 512 KiB. SVG is stored sanitised."),
 	},
 }
 

@@ -37,12 +37,9 @@ var schema = model.Schema{
 	},
 	Form: form,
 	Settings: []model.Setting{
-		{Name: settingPaths, Means: model.CoversSubtrees, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister, Local: true,
-			Description: "What it may see: paths, each with everything below it, or patterns, separated by commas."},
-		{Name: settingPlaylist, Means: model.HoldsSubtrees, Type: model.TypeString, Default: model.String("situation"), Right: model.RightConfigure,
-			Description: "Views and dashboard paths, separated by commas, each with an optional duration: situation 1m, /dashboards/plant."},
-		{Name: settingDwell, Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(30 * time.Second), Right: model.RightConfigure,
-			Description: "How long an entry without a duration is shown, 2s to 24h."},
+		model.Option(settingPaths, model.CoversSubtrees, model.String(""), "What it may see: paths, each with everything below it, or patterns, separated by commas.").AtItsNode(),
+		model.Option(settingPlaylist, model.HoldsSubtrees, model.String("situation"), "Views and dashboard paths, separated by commas, each with an optional duration: situation 1m, /dashboards/plant."),
+		model.Option(settingDwell, model.Plain, model.Duration(30*time.Second), "How long an entry without a duration is shown, 2s to 24h."),
 	},
 	Variables: []model.Variable{
 		{Name: "credential", Type: model.TypeString, Description: "valid, none, or suspended while its issuer is disabled."},

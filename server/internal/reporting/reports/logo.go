@@ -24,7 +24,7 @@ var (
 		Kind: kindLogo, Description: "A picture for the top of reports. The one at /reports/logo is the default.",
 		Traits: model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed},
 		Settings: []model.Setting{
-			{Name: settingImage, Means: model.Plain, Type: model.TypeBytes, Right: model.RightConfigure, Description: "A PNG or JPEG file of at most 256 KiB and 2,048 pixels each way."},
+			model.EmptyOption(settingImage, model.Plain, model.TypeBytes, "A PNG or JPEG file of at most 256 KiB and 2,048 pixels each way."),
 		},
 	}
 	defaultLogo = model.MustPath("/reports/logo")

@@ -35,8 +35,8 @@ var meterChangeSchema = model.Schema{
 	Form: meterChangeForm,
 	Settings: []model.Setting{
 		model.TextOption(settingMeter, model.HoldsExistingPath, "The counter, like /devices/main-meter:energy."),
-		{Name: settingTime, Means: model.Plain, Type: model.TypeTime, Right: model.RightConfigure, Description: "When the meter was replaced."},
-		{Name: settingOldReading, Means: model.Plain, Type: model.TypeFloat64, Right: model.RightConfigure, Description: "The last reading of the old meter, in the counter's unit."},
+		model.EmptyOption(settingTime, model.Plain, model.TypeTime, "When the meter was replaced."),
+		model.EmptyOption(settingOldReading, model.Plain, model.TypeFloat64, "The last reading of the old meter, in the counter's unit."),
 		model.Option(settingNewReading, model.Plain, model.Float64(0), "The first reading of the new meter."),
 	},
 }

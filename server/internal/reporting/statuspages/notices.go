@@ -47,12 +47,12 @@ var noticeSchema = model.Schema{
 		{Setting: settingServices, Basic: true, Syntax: model.SyntaxLines},
 	},
 	Settings: []model.Setting{
-		{Name: settingTitle, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "Its heading."},
-		{Name: settingType, Means: model.Plain, Type: model.TypeString, Default: model.String(typeNotice), Right: model.RightConfigure, Description: "notice, incident or maintenance."},
-		{Name: settingText, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "Plain text of up to 2,000 characters."},
-		{Name: settingFrom, Means: model.Plain, Type: model.TypeTime, Right: model.RightConfigure, Description: "When it begins; by default when it is saved. Only maintenance is shown before."},
-		{Name: settingUntil, Means: model.Plain, Type: model.TypeTime, Right: model.RightConfigure, Description: "When it ends. Maintenance needs one."},
-		{Name: settingServices, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "The names of the services that it concerns, one on each line. Empty is all."},
+		model.TextOption(settingTitle, model.Plain, "Its heading."),
+		model.Option(settingType, model.Plain, model.String(typeNotice), "notice, incident or maintenance."),
+		model.TextOption(settingText, model.Plain, "Plain text of up to 2,000 characters."),
+		model.EmptyOption(settingFrom, model.Plain, model.TypeTime, "When it begins; by default when it is saved. Only maintenance is shown before."),
+		model.EmptyOption(settingUntil, model.Plain, model.TypeTime, "When it ends. Maintenance needs one."),
+		model.TextOption(settingServices, model.Plain, "The names of the services that it concerns, one on each line. Empty is all."),
 	},
 }
 

@@ -56,8 +56,7 @@ var schema = model.Schema{
 	Settings: []model.Setting{
 		setting(settingIssuer, model.Plain, model.String(""), "The provider's issuer URL, such as https://id.example.org/realms/staff."),
 		setting(settingClientID, model.Plain, model.String(""), "The ID of the client that is registered for this node."),
-		{Name: settingSecret, Type: model.TypeString, Secret: true, Right: model.RightAdminister, Local: true,
-			Description: "The client's secret. A public client has none."},
+		model.SecretOption(settingSecret, "The client's secret. A public client has none.").AtItsNode(),
 		setting(settingRedirect, model.Plain, model.String(""), "The console's address. Register exactly this as the client's redirect URI."),
 		setting(settingGroups, model.Plain, model.TableValue(&model.Table{Columns: groupColumns}),
 			"Which group gets which role. Users get the roles of all their groups, in this order. Without one they cannot sign in."),

@@ -25,8 +25,8 @@ var unitSchema = model.Schema{
 		model.Option("variables", model.Plain, model.String(""), "Names of variables, separated by commas; * stands for any text."),
 		model.Option("unit", model.Plain, model.String(""), "The unit that the values had, like Wh."),
 		model.Option("recorded_as", model.Plain, model.String(""), "Only the values that were recorded with this unit, or none for those without one. Empty for all."),
-		{Name: "since", Means: model.Plain, Type: model.TypeTime, Right: model.RightConfigure, Description: "Only the values from this time on."},
-		{Name: "until", Means: model.Plain, Type: model.TypeTime, Right: model.RightConfigure, Description: "Only the values before this time."},
+		model.EmptyOption("since", model.Plain, model.TypeTime, "Only the values from this time on."),
+		model.EmptyOption("until", model.Plain, model.TypeTime, "Only the values before this time."),
 	},
 }
 

@@ -31,10 +31,7 @@ const (
 const SettingPrometheusNames = "prometheus_names"
 
 // SystemSettings declares it.
-var SystemSettings = []model.Setting{{
-	Name: SettingPrometheusNames, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
-	Description: "Whether scraped and pushed series have their Prometheus names and labels in queries and remote write.",
-}}
+var SystemSettings = []model.Setting{model.Option(SettingPrometheusNames, model.Plain, model.Bool(true), "Whether scraped and pushed series have their Prometheus names and labels in queries and remote write.")}
 
 func (e *Engine) prometheusNames() bool {
 	system, exists := e.cfg.Tree.Lookup(controller.SystemPath)

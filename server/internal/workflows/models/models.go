@@ -40,12 +40,9 @@ var schema = model.Schema{
 	},
 	Form: form,
 	Settings: slices.Concat([]model.Setting{
-		{
-			Name: settingFormulas, Means: model.HoldsCode, Type: model.TypeString, Right: model.RightConfigure,
-			Description: `One variable a line, like power [kW] = sum(values("/devices/*:power")) / 1000. Inputs are read with value, text, values, good and promql.`,
-		},
-		{Name: settingInterval, Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(5 * time.Second), Right: model.RightConfigure, Description: "How often it is computed, 100ms to 24h."},
-		{Name: settingEnabled, Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "False stops computing."},
+		model.TextOption(settingFormulas, model.HoldsCode, `One variable a line, like power [kW] = sum(values("/devices/*:power")) / 1000. Inputs are read with value, text, values, good and promql.`),
+		model.Option(settingInterval, model.Plain, model.Duration(5*time.Second), "How often it is computed, 100ms to 24h."),
+		model.Option(settingEnabled, model.Plain, model.Bool(true), "False stops computing."),
 	}, runas.Settings, recordSettings),
 	Variables: []model.Variable{{Name: variableProblem, Type: model.TypeString, Description: "Why a formula cannot be evaluated; empty if all can."}},
 }

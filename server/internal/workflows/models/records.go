@@ -26,13 +26,11 @@ const (
 var recordColumns = []model.Column{{Name: "name", Type: model.TypeString}, {Name: "query", Type: model.TypeString}, {Name: "labels", Type: model.TypeString}}
 
 var recordSettings = []model.Setting{
-	{
-		Name: settingRecords, Means: model.HoldsCode, Type: model.TypeTable, Default: model.TableValue(&model.Table{Columns: recordColumns}), Right: model.RightConfigure,
-		Description: `Instead of formulas: Prometheus recording rules, evaluated in order. Each has a metric's name, a query, and labels to add like env="prod".`,
-	},
-	{Name: settingReceiver, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "With records: the metrics-receiver that stores their series."},
-	{Name: series.SettingGroup, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "With records: the rule group under which the Prometheus API lists them."},
-	{Name: series.SettingOffset, Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(0), Right: model.RightConfigure, Description: "With records: how far in the past they are evaluated, up to 1h."},
+	model.Option(settingRecords, model.HoldsCode, model.TableValue(&model.Table{Columns: recordColumns}),
+		`Instead of formulas: Prometheus recording rules, evaluated in order. Each has a metric's name, a query, and labels to add like env="prod".`),
+	model.TextOption(settingReceiver, model.Plain, "With records: the metrics-receiver that stores their series."),
+	model.TextOption(series.SettingGroup, model.Plain, "With records: the rule group under which the Prometheus API lists them."),
+	model.Option(series.SettingOffset, model.Plain, model.Duration(0), "With records: how far in the past they are evaluated, up to 1h."),
 }
 
 // Receivers stores series that have labels and their own times.

@@ -65,8 +65,8 @@ var commonSettings = []model.Setting{
 	setting("paths", model.HoldsPathList, model.String("/**"), "History: patterns of contexts, separated by commas."),
 	setting("variables", model.Plain, model.String("*"), "History: names of variables, separated by commas; * stands for any text."),
 	setting("max_series", model.Plain, model.Int64(history.DefaultMaxSeries), "History: how many variables are selected at most."),
-	{Name: "every", Means: model.Plain, Type: model.TypeDuration, Right: model.RightAdminister, Description: "How often new records are sent, 100ms to 24h. By default 1s, for history 30s, and for Parquet files 5m."},
-	{Name: "enabled", Means: model.Plain, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "False pauses the sink. It keeps its position."},
+	model.EmptyOption("every", model.Plain, model.TypeDuration, "How often new records are sent, 100ms to 24h. By default 1s, for history 30s, and for Parquet files 5m.").ForAdministrators(),
+	model.Option("enabled", model.Plain, model.Bool(true), "False pauses the sink. It keeps its position."),
 }
 
 var serverSettings = []model.Setting{
@@ -106,9 +106,7 @@ var schemas = []model.Schema{
 		secret("token", "A token, instead of username and password."),
 		secret("credentials", "The content of a .creds file, instead of username and password."),
 	}),
-	schemaOf(kindParquet, "Writes events, alerts or history to Parquet files on the node's host.", parquetForm, []model.Setting{{
-		Name: "directory", Means: model.HoldsAddress, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "An existing directory of the node's host.",
-	}}),
+	schemaOf(kindParquet, "Writes events, alerts or history to Parquet files on the node's host.", parquetForm, []model.Setting{model.TextOption("directory", model.HoldsAddress, "An existing directory of the node's host.").AtItsNode()}),
 }
 
 func isSink(kind string) bool {

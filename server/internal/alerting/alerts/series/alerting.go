@@ -37,17 +37,12 @@ var pairColumns = []model.Column{{Name: "name", Type: model.TypeString}, {Name: 
 
 // AlertingSettings are those of a Prometheus alerting rule.
 var AlertingSettings = []model.Setting{
-	{Name: SettingAlertName, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "Makes a definition on a query a Prometheus alerting rule of this name."},
-	{Name: SettingGroup, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "The rule group under which the Prometheus API lists it."},
-	{Name: SettingOffset, Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(0), Right: model.RightConfigure, Description: "With alertname: how far in the past the query is evaluated, up to 1h."},
-	{
-		Name: SettingLabels, Means: model.Plain, Type: model.TypeTable, Default: model.TableValue(&model.Table{Columns: pairColumns}), Right: model.RightConfigure,
-		Description: "With alertname: labels to add to its alerts. Values are Prometheus templates.",
-	},
-	{
-		Name: SettingAnnotations, Means: model.Describes, Type: model.TypeTable, Default: model.TableValue(&model.Table{Columns: pairColumns}), Right: model.RightConfigure,
-		Description: "With alertname: Prometheus templates for summary, description, runbook_url and other texts.",
-	},
+	model.TextOption(SettingAlertName, model.Plain, "Makes a definition on a query a Prometheus alerting rule of this name."),
+	model.TextOption(SettingGroup, model.Plain, "The rule group under which the Prometheus API lists it."),
+	model.Option(SettingOffset, model.Plain, model.Duration(0), "With alertname: how far in the past the query is evaluated, up to 1h."),
+	model.Option(SettingLabels, model.Plain, model.TableValue(&model.Table{Columns: pairColumns}), "With alertname: labels to add to its alerts. Values are Prometheus templates."),
+	model.Option(SettingAnnotations, model.Describes, model.TableValue(&model.Table{Columns: pairColumns}),
+		"With alertname: Prometheus templates for summary, description, runbook_url and other texts."),
 }
 
 // Alerting is what a Prometheus alerting rule has besides its query. It is immutable.

@@ -39,19 +39,10 @@ const (
 
 // Settings are those of a definition on a query.
 var Settings = []model.Setting{
-	{
-		Name: SettingQuery, Means: model.HoldsCode, Type: model.TypeString, Right: model.RightConfigure,
-		Description: "Instead of watch: PromQL, like avg_over_time(temperature[1h]) > 80. Each series of the result is an alert, unless when or baseline decides.",
-	},
-	{Name: settingEvery, Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(30 * time.Second), Right: model.RightConfigure, Description: "How often the query runs, 1s to 24h."},
-	{
-		Name: SettingBaseline, Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(0), Right: model.RightConfigure,
-		Description: "A season such as 24h or 168h: raises the alert when a series of the query is unusual for this time of it. 0 is off.",
-	},
-	{
-		Name: settingTolerance, Means: model.Plain, Type: model.TypeFloat64, Default: model.Float64(5), Right: model.RightConfigure,
-		Description: "How many standard deviations from the baseline are still normal.",
-	},
+	model.TextOption(SettingQuery, model.HoldsCode, "Instead of watch: PromQL, like avg_over_time(temperature[1h]) > 80. Each series of the result is an alert, unless when or baseline decides."),
+	model.Option(settingEvery, model.Plain, model.Duration(30*time.Second), "How often the query runs, 1s to 24h."),
+	model.Option(SettingBaseline, model.Plain, model.Duration(0), "A season such as 24h or 168h: raises the alert when a series of the query is unusual for this time of it. 0 is off."),
+	model.Option(settingTolerance, model.Plain, model.Float64(5), "How many standard deviations from the baseline are still normal."),
 }
 
 // Placeholders are the names that a message may use.

@@ -29,12 +29,9 @@ const (
 // Extend adds the settings and the variable of polling to the schema of webhooks.
 func Extend(s model.Schema) model.Schema {
 	s.Settings = slices.Concat(s.Settings, []model.Setting{
-		{Name: SettingURL, Means: model.HoldsAddress, Type: model.TypeString, Right: model.RightAdminister,
-			Description: "The REST API from which acknowledgements are read back, like https://api.pagerduty.com (pagerduty)."},
-		{Name: settingToken, Type: model.TypeString, Right: model.RightAdminister, Secret: true,
-			Description: "A read-only key of that API. Alerts are acknowledged with the rights of whoever sets it (pagerduty)."},
-		{Name: settingInterval, Means: model.Plain, Type: model.TypeDuration, Default: model.Duration(30 * time.Second), Right: model.RightConfigure,
-			Description: "How often acknowledgements are read, 1s to 1h (pagerduty)."},
+		model.TextOption(SettingURL, model.HoldsAddress, "The REST API from which acknowledgements are read back, like https://api.pagerduty.com (pagerduty).").ForAdministrators(),
+		model.SecretOption(settingToken, "A read-only key of that API. Alerts are acknowledged with the rights of whoever sets it (pagerduty).").ForAdministrators(),
+		model.Option(settingInterval, model.Plain, model.Duration(30*time.Second), "How often acknowledgements are read, 1s to 1h (pagerduty)."),
 	}, runas.Settings)
 	s.Variables = slices.Concat(s.Variables, []model.Variable{
 		{Name: variableProblem, Type: model.TypeString, Description: "Why acknowledgements do not come back from PagerDuty; otherwise empty."},

@@ -80,13 +80,7 @@ func Settings() (all []model.Setting) {
 			Description: "The user's " + m.what + " for notifications, like " + m.example + ".",
 		})
 	}
-	return append(all, model.Setting{
-		Name: SettingQuietHours, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister,
-		Description: "When notifications wait unless the user is on call, like 22:00-07:00; sat,sun. Empty is never.",
-	}, model.Setting{
-		Name: SettingTimezone, Means: model.Plain, Type: model.TypeString, Right: model.RightAdminister,
-		Description: "The time zone of quiet_hours, like Europe/Berlin. Without it, the node's is stored.",
-	})
+	return append(all, model.TextOption(SettingQuietHours, model.Plain, "When notifications wait unless the user is on call, like 22:00-07:00; sat,sun. Empty is never.").ForAdministrators(), model.TextOption(SettingTimezone, model.Plain, "The time zone of quiet_hours, like Europe/Berlin. Without it, the node's is stored.").ForAdministrators())
 }
 
 // Card is how and when a user can be reached. It is immutable.

@@ -39,11 +39,8 @@ func optional(name, description string) model.Field {
 
 var folderSchema = model.Schema{
 	Kind: access.KindIncidents, Description: "The incidents that live at this node.",
-	Traits: model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed},
-	Settings: []model.Setting{{
-		Name: settingRetention, Means: model.Retention, Type: model.TypeDuration, Default: model.Duration(defaultRetention), Right: model.RightConfigure,
-		Description: "How long a resolved incident is kept after its last entry; at least 1h.",
-	}},
+	Traits:   model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed},
+	Settings: []model.Setting{model.Option(settingRetention, model.Retention, model.Duration(defaultRetention), "How long a resolved incident is kept after its last entry; at least 1h.")},
 	Functions: []model.Function{{
 		Name: FunctionOpen, Right: model.RightOperate, Description: "Opens an incident.",
 		Parameters: []model.Field{
@@ -59,8 +56,8 @@ var folderSchema = model.Schema{
 }
 
 var writtenByNode = []model.Setting{
-	{Name: index.SettingRecord, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "Written by the node: its content as JSON."},
-	{Name: subjects.SettingAbout, Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure, Description: "Written by the node: what a reader must be allowed to see."},
+	model.TextOption(index.SettingRecord, model.Plain, "Written by the node: its content as JSON."),
+	model.TextOption(subjects.SettingAbout, model.Plain, "Written by the node: what a reader must be allowed to see."),
 }
 
 // recordTraits are those of incidents and their entries, whose raw records may quote any text.
