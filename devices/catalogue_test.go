@@ -55,7 +55,7 @@ func TestTableOfShippedChecks(t *testing.T) {
 		Kind() string
 		Checks() []profiles.DeviceCheck
 	}{snmp.Driver{}, host.Driver{}, ping.Driver{}, http.Driver{}, tcp.Driver{}, dns.Driver{}} {
-		add("**"+driver.Kind()+"**", driver.Checks())
+		add("**"+driver.Schema().Kind+"**", driver.Checks())
 	}
 	for _, p := range slices.Concat(registry.All(snmp.Kind), registry.All(modbus.Kind), registry.All(prometheus.Kind)) {
 		add(p.Name, p.Checks)

@@ -24,7 +24,6 @@ var actuatorSchema = &model.Schema{
 	Kind: "actuator", Variables: []model.Variable{{Name: "position", Type: model.TypeInt64, Writable: true, Right: model.RightOperate}},
 }
 
-func (*actuator) Kind() string                                    { return "actuator" }
 func (*actuator) Schema() *model.Schema                           { return actuatorSchema }
 func (a *actuator) Open(devices.Settings) (devices.Device, error) { return a, nil }
 func (*actuator) Poll(context.Context, devices.Publisher) error   { return nil }

@@ -9,10 +9,7 @@ import (
 // Driver implements one kind of device. A driver is stateless: all state is in the devices that it
 // opens.
 type Driver interface {
-	// Kind returns the name of the context kind, such as "host" or "simulator".
-	Kind() string
-
-	// Schema declares the entries specific to this kind, without Hash and Raw. It is the same on
+	// Schema declares the kind and the entries specific to it, without Hash and Raw. It is the same on
 	// every call and must not be modified. Other methods refer to variables and functions by their
 	// index in it. Complete appends the entries common to all devices, which leaves those indexes
 	// unchanged.

@@ -136,12 +136,12 @@ func New(config Config) (*Manager, error) {
 		own := d.Schema()
 		schema := Complete(own)
 		if err := schema.Validate(); err != nil {
-			return nil, fmt.Errorf("driver %s: %w", d.Kind(), err)
+			return nil, fmt.Errorf("driver %s: %w", own.Kind, err)
 		}
-		if _, twice := m.kinds[d.Kind()]; twice || own.Kind != d.Kind() {
-			return nil, model.Errorf(model.KindInternal, "driver %s: there are two, or its schema is of the kind %s", d.Kind(), own.Kind)
+		if _, twice := m.kinds[own.Kind]; twice {
+			return nil, model.Errorf(model.KindInternal, "there are two drivers of the kind %s", own.Kind)
 		}
-		m.kinds[d.Kind()] = kind{name: d.Kind(), driver: d, schema: schema, elsewhere: config.Elsewhere}
+		m.kinds[own.Kind] = kind{name: own.Kind, driver: d, schema: schema, elsewhere: config.Elsewhere}
 	}
 	return m, nil
 }

@@ -43,7 +43,6 @@ var fakeSchema = &model.Schema{
 	},
 }
 
-func (f *fake) Kind() string          { return "fake" }
 func (f *fake) Schema() *model.Schema { return fakeSchema }
 
 func (f *fake) Open(s devices.Settings) (devices.Device, error) {

@@ -84,7 +84,6 @@ func TestNewRefuses(t *testing.T) {
 		"negative":          {Sink: sink, Concurrency: -1},
 		"taken common name": {Sink: sink, Drivers: []Driver{bare{&model.Schema{Kind: "x", Variables: []model.Variable{{Name: "state", Type: model.TypeBool}}}}}},
 		"two of one kind":   {Sink: sink, Drivers: []Driver{bare{&model.Schema{Kind: "x"}}, bare{&model.Schema{Kind: "x"}}}},
-		"other kind":        {Sink: sink, Drivers: []Driver{bare{&model.Schema{Kind: "y"}}}},
 	} {
 		if _, err := New(c); err == nil {
 			t.Errorf("%s is accepted", name)
@@ -94,7 +93,6 @@ func TestNewRefuses(t *testing.T) {
 
 type bare struct{ schema *model.Schema }
 
-func (bare) Kind() string                    { return "x" }
 func (b bare) Schema() *model.Schema         { return b.schema }
 func (b bare) Open(Settings) (Device, error) { return nil, nil }
 

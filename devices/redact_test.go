@@ -29,8 +29,6 @@ type quotingDriver struct {
 	said string
 }
 
-func (quotingDriver) Kind() string { return "quoting" }
-
 func (quotingDriver) Schema() *model.Schema {
 	return &model.Schema{Kind: "quoting", Settings: []model.Setting{
 		{Name: "user", Type: model.TypeString, Default: model.String("Admin1"), Right: model.RightConfigure},

@@ -22,7 +22,6 @@ var shapedSchema = &model.Schema{
 	Variables: []model.Variable{{Name: "unshaped", Type: model.TypeBool}},
 }
 
-func (shaped) Kind() string          { return "shaped" }
 func (shaped) Schema() *model.Schema { return shapedSchema }
 
 func (d shaped) Open(s devices.Settings) (devices.Device, error) {

@@ -10,7 +10,7 @@ func (r *sweepRun) survey(ctx context.Context, d Surveyor, addresses []netip.Add
 	returned := r.await(ctx, func() {
 		var found []Sighting
 		err := r.recovering(d, func() (err error) {
-			found, err = d.Survey(ctx, addresses, r.Hints[d.Kind()], r.Timeout)
+			found, err = d.Survey(ctx, addresses, r.Hints[d.Schema().Kind], r.Timeout)
 			return err
 		})
 
@@ -24,13 +24,13 @@ func (r *sweepRun) survey(ctx context.Context, d Surveyor, addresses []netip.Add
 		}
 
 		if err != nil {
-			r.addProblem(d.Kind() + ": " + errorText(err))
+			r.addProblem(d.Schema().Kind + ": " + errorText(err))
 		}
 		r.surveying--
 		r.Progress(r.addressesDone(), len(r.swept.Found))
 	})
 	if !returned {
-		r.Log.Warn("discovery survey did not end when it was cancelled", "kind", d.Kind())
+		r.Log.Warn("discovery survey did not end when it was cancelled", "kind", d.Schema().Kind)
 	}
 }
 

@@ -125,7 +125,7 @@ func (r *sweepRun) probe(ctx context.Context, d Discoverer, at netip.Addr) {
 		var found Found
 		var there bool
 		err := r.recovering(d, func() (err error) {
-			found, there, err = d.Discover(ctx, at, r.Hints[d.Kind()])
+			found, there, err = d.Discover(ctx, at, r.Hints[d.Schema().Kind])
 			return err
 		})
 
@@ -133,13 +133,13 @@ func (r *sweepRun) probe(ctx context.Context, d Discoverer, at netip.Addr) {
 		defer r.mu.Unlock()
 		switch {
 		case err != nil && ctx.Err() == nil:
-			r.addProblem(d.Kind() + ": " + errorText(err))
+			r.addProblem(d.Schema().Kind + ": " + errorText(err))
 		case err == nil && there:
 			r.add(d, Sighting{at, found})
 		}
 	})
 	if !returned {
-		r.Log.Warn("discovery probe did not end when it was cancelled", "kind", d.Kind(), "address", at)
+		r.Log.Warn("discovery probe did not end when it was cancelled", "kind", d.Schema().Kind, "address", at)
 	}
 }
 
@@ -166,7 +166,7 @@ func (*sweepRun) await(ctx context.Context, work func()) (returned bool) {
 
 // add records a sighting with its texts cleaned. The caller holds mu.
 func (r *sweepRun) add(d Driver, s Sighting) {
-	s.Kind = d.Kind()
+	s.Kind = d.Schema().Kind
 	s.Name = oneLine(s.Name)
 	s.Description = oneLine(s.Description)
 	r.swept.Found = append(r.swept.Found, s)
@@ -189,8 +189,8 @@ func oneLine(text string) string {
 func (r *sweepRun) recovering(d Driver, call func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			r.Log.Error("driver panicked", "kind", d.Kind(), "call", "discover", "panic", fmt.Sprint(p), "stack", string(debug.Stack()))
-			err = model.Errorf(model.KindInternal, "the %s driver failed unexpectedly; the node's log has the details", d.Kind())
+			r.Log.Error("driver panicked", "kind", d.Schema().Kind, "call", "discover", "panic", fmt.Sprint(p), "stack", string(debug.Stack()))
+			err = model.Errorf(model.KindInternal, "the %s driver failed unexpectedly; the node's log has the details", d.Schema().Kind)
 		}
 	}()
 	return call()

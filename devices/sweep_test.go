@@ -63,7 +63,7 @@ type finder struct {
 	asked, now, most atomic.Int64
 }
 
-func (f *finder) Kind() string { return f.kind }
+func (f *finder) Schema() *model.Schema { return &model.Schema{Kind: f.kind} }
 
 func (f *finder) Discover(ctx context.Context, at netip.Addr, hints devices.Settings) (devices.Found, bool, error) {
 	f.asked.Add(1)

@@ -26,7 +26,6 @@ var fanSchema = &model.Schema{
 	}},
 }
 
-func (*ddc) Kind() string            { return "ddc" }
 func (*ddc) IdentitySetting() string { return "instance" }
 
 func (*ddc) Permits() (permits, selectors []string) {

@@ -29,8 +29,6 @@ type radio struct{}
 
 const canary = "canary-4711"
 
-func (*radio) Kind() string { return "radio" }
-
 func (*radio) Schema() *model.Schema {
 	return &model.Schema{Kind: "radio", Traits: model.Traits{Tenants: model.Refused}, Settings: []model.Setting{
 		{Name: "address", Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure},

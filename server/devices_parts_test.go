@@ -36,7 +36,6 @@ var relaySchema = &model.Schema{
 
 func newPLC() *plc { return &plc{profiles: map[string]string{"small": "a", "large": "b a c"}} }
 
-func (*plc) Kind() string          { return "plc" }
 func (*plc) Schema() *model.Schema { schema := plcSchema; return &schema }
 
 func (d *plc) profile(name string) string {

@@ -164,7 +164,6 @@ func TestAppendedEventsComeBack(t *testing.T) {
 // a restart.
 type meterReader struct{ lines []string }
 
-func (*meterReader) Kind() string { return "meter" }
 func (*meterReader) Schema() *model.Schema {
 	return &model.Schema{Kind: "meter", Traits: model.Traits{Tenants: model.Refused}, Events: []model.EventType{{Name: "line"}}}
 }

@@ -157,7 +157,6 @@ func newBenchSwitch() *benchSwitch {
 	return &benchSwitch{port: port}
 }
 
-func (*benchSwitch) Kind() string { return "snmp" }
 func (*benchSwitch) Schema() *model.Schema {
 	return &model.Schema{Kind: "snmp", Traits: model.Traits{Tenants: model.Refused}}
 }

@@ -130,8 +130,6 @@ func (h hung) hang(what string) {
 	}
 }
 
-func (hung) Kind() string { return "hung" }
-
 func (hung) Schema() *model.Schema {
 	return &model.Schema{Kind: "hung", Traits: model.Traits{Tenants: model.Refused}, Functions: []model.Function{{Name: "wait", Right: model.RightOperate, Idempotent: true}}}
 }

@@ -50,7 +50,7 @@ func TestPointsKeepTheirNames(t *testing.T) {
 	}
 	for _, d := range all {
 		reserver, yields := d.(devices.Reserver)
-		if _, released := drivers[d.Kind()]; !yields || !released {
+		if _, released := drivers[d.Schema().Kind]; !yields || !released {
 			continue
 		}
 		var names []string
@@ -60,8 +60,8 @@ func TestPointsKeepTheirNames(t *testing.T) {
 		for _, v := range d.Schema().Variables {
 			names = append(names, v.Name)
 		}
-		points[d.Kind()] = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(reserver.Reserved(), name) })
-		write(d.Kind(), "own-"+d.Kind(), points[d.Kind()]...)
+		points[d.Schema().Kind] = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(reserver.Reserved(), name) })
+		write(d.Schema().Kind, "own-"+d.Schema().Kind, points[d.Schema().Kind]...)
 	}
 	write("modbus", "reserved", "unit")
 	start := func() *running {

@@ -25,9 +25,6 @@ func (t *Transaction) SetStamp(at Stamp) error {
 	return failure("writing", t.store.writer.PutApplied(sqlite.Stamp(at)))
 }
 
-// SetApplied is SetStamp for an entry of which only the index is known.
-func (t *Transaction) SetApplied(index uint64) error { return t.SetStamp(Stamp{Index: index}) }
-
 // Stamp returns the last replicated entry in node.db, or the zero Stamp.
 func (s *Store) Stamp() (at Stamp, err error) {
 	s.writing.Lock()

@@ -141,9 +141,9 @@ func TestEveryDriverIsInTheBlindMatrix(t *testing.T) {
 	all, err := server.CheckingDrivers()
 	noError(t, err)
 	for _, driver := range all {
-		hasCells := slices.ContainsFunc(feeds, func(f feed) bool { return f.kind() == driver.Kind() })
-		if hasReason := feedsNoLimit[driver.Kind()] != ""; hasCells == hasReason {
-			t.Errorf("the driver %s needs either a row in feeds or a reason in feedsNoLimit", driver.Kind())
+		hasCells := slices.ContainsFunc(feeds, func(f feed) bool { return f.kind() == driver.Schema().Kind })
+		if hasReason := feedsNoLimit[driver.Schema().Kind] != ""; hasCells == hasReason {
+			t.Errorf("the driver %s needs either a row in feeds or a reason in feedsNoLimit", driver.Schema().Kind)
 		}
 	}
 	for _, f := range feeds {

@@ -99,7 +99,7 @@ func inQuietRun(t *testing.T, topology string, switches int, f func(*quietRun)) 
 
 		all, err := server.CheckingDrivers()
 		noError(t, err)
-		all[slices.IndexFunc(all, func(d devices.Driver) bool { return d.Kind() == bacnet.Kind })] = bacnet.NewOn(lan.listen)
+		all[slices.IndexFunc(all, func(d devices.Driver) bool { return d.Schema().Kind == bacnet.Kind })] = bacnet.NewOn(lan.listen)
 		checked, err := Check("quiet.yaml", []byte(topology), all)
 		noError(t, err)
 		s, err := Start(t.Context(), checked, Options{Dir: t.TempDir(), Drivers: all})

@@ -33,7 +33,6 @@ var (
 
 func degrees(n float64) devices.Update { return devices.Update{Value: model.Float64(n)} }
 
-func (*coldRoom) Kind() string { return "cold-room" }
 func (*coldRoom) Schema() *model.Schema {
 	return &model.Schema{Kind: "cold-room", Traits: model.Traits{Tenants: model.Refused}}
 }

@@ -63,7 +63,6 @@ var (
 	}
 )
 
-func (*rack) Kind() string                   { return rackSchema.Kind }
 func (*rack) Schema() *model.Schema          { return new(rackSchema) }
 func (*rack) Checks() []profiles.DeviceCheck { return rackChecks }
 

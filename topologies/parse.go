@@ -33,8 +33,8 @@ func Check(file string, source []byte, drivers []devices.Driver) (*Topology, err
 		topology: &Topology{Source: source}, drivers: map[string]devices.Driver{},
 	}
 	for _, d := range drivers {
-		p.drivers[d.Kind()] = d
-		p.kinds = append(p.kinds, d.Kind())
+		p.drivers[d.Schema().Kind] = d
+		p.kinds = append(p.kinds, d.Schema().Kind)
 	}
 	if root := p.Document(source); root != nil {
 		p.file(root)

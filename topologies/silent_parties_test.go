@@ -235,8 +235,6 @@ func (p *panels) answer(c *helpCall) {
 	})
 }
 
-func (*panels) Kind() string { return "panel" }
-
 func (*panels) Schema() *model.Schema {
 	return &model.Schema{
 		Kind: "panel", Traits: model.Traits{Tenants: model.Refused}, Settings: []model.Setting{{Name: "name", Means: model.Plain, Type: model.TypeString, Right: model.RightConfigure}},

@@ -126,8 +126,6 @@ func (n *fileNode) write(name, content string) string {
 // everything is a driver with settings of every type, with defaults and without, and secrets.
 type everything struct{}
 
-func (everything) Kind() string { return "everything" }
-
 func (everything) Schema() *model.Schema {
 	s := &model.Schema{Kind: "everything", Traits: model.Traits{Tenants: model.Refused}, Variables: []model.Variable{{Name: "nothing", Type: model.TypeBool}}}
 	table := &model.Table{Columns: []model.Column{{Name: "n", Type: model.TypeInt64}, {Name: "s", Type: model.TypeString}}}

@@ -84,9 +84,6 @@ type Driver struct{ Profiles mapping.Profiles }
 
 var _ devices.Driver = Driver{}
 
-// Kind is "amqp".
-func (Driver) Kind() string { return Kind }
-
 // Schema declares what all such devices have.
 func (Driver) Schema() *model.Schema { return schema }
 

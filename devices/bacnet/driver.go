@@ -48,9 +48,6 @@ var (
 	_ devices.Permitter = (*Driver)(nil)
 )
 
-// Kind returns "bacnet".
-func (*Driver) Kind() string { return Kind }
-
 // Schema declares the device. Its objects have their own.
 func (*Driver) Schema() *model.Schema { return schema }
 

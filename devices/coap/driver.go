@@ -63,9 +63,6 @@ type Driver struct{ Profiles mapping.Profiles }
 
 var _ devices.Driver = Driver{}
 
-// Kind is "coap".
-func (Driver) Kind() string { return Kind }
-
 // Schema declares what all such devices have.
 func (Driver) Schema() *model.Schema { return schema }
 

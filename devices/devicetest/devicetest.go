@@ -72,8 +72,8 @@ func (s *suite) checkSchema(t *testing.T) {
 	if err := s.schema.Validate(); err != nil {
 		t.Fatal(err)
 	}
-	if s.own.Kind != s.driver.Kind() || s.own.Description == "" {
-		t.Errorf("the schema is of the kind %q, described as %q; the driver is %q", s.own.Kind, s.own.Description, s.driver.Kind())
+	if s.own.Description == "" {
+		t.Errorf("the schema of the kind %q has no description", s.own.Kind)
 	}
 	described := func(sort, name, text string) {
 		if text == "" || !strings.HasSuffix(text, ".") {
@@ -121,7 +121,7 @@ func (s *suite) read(t *testing.T, file string) devices.Settings {
 	if err := yaml.Unmarshal(raw, &nodes); err != nil {
 		t.Fatalf("%s: %v", file, err)
 	}
-	if kind := nodes["kind"]; kind.Value != s.driver.Kind() {
+	if kind := nodes["kind"]; kind.Value != s.driver.Schema().Kind {
 		t.Fatalf("%s: kind is %q", file, kind.Value)
 	}
 	delete(nodes, "kind")
@@ -301,7 +301,7 @@ func (s *suite) runsManaged(t *testing.T, sample devices.Settings) {
 		}
 	}()
 	id := model.ContextID{Number: 1}
-	if err := m.Reconcile([]devices.Spec{{ID: id, Path: model.MustPath("/devices/test"), Kind: s.driver.Kind(), Settings: s.withOverrides(sample)}}); err != nil {
+	if err := m.Reconcile([]devices.Spec{{ID: id, Path: model.MustPath("/devices/test"), Kind: s.driver.Schema().Kind, Settings: s.withOverrides(sample)}}); err != nil {
 		t.Fatal(err)
 	}
 	began := model.TimeOf(time.Now())
@@ -323,7 +323,7 @@ func (s *suite) runsManaged(t *testing.T, sample devices.Settings) {
 func (s *suite) runCase(t *testing.T, folder string, given devices.Settings) {
 	if refused, err := os.ReadFile(filepath.Join(folder, "refused.txt")); err == nil {
 		name, text, _ := strings.Cut(strings.TrimSpace(string(refused)), "\n")
-		err = s.manager(t, nil).Check(s.driver.Kind(), given)
+		err = s.manager(t, nil).Check(s.driver.Schema().Kind, given)
 		var e *model.Error
 		refusesSetting := errors.As(err, &e) && e.Kind == model.KindInvalid && e.Name == name
 		if !refusesSetting || !strings.Contains(e.Error(), text) {

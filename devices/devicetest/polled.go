@@ -47,7 +47,7 @@ func Poll(t testing.TB, driver devices.Driver, settings devices.Settings) Polled
 		t.Fatal(err)
 	}
 	id := model.ContextID{Number: 1}
-	if err := m.Reconcile([]devices.Spec{{ID: id, Path: model.MustPath("/devices/test"), Kind: driver.Kind(), Settings: given}}); err != nil {
+	if err := m.Reconcile([]devices.Spec{{ID: id, Path: model.MustPath("/devices/test"), Kind: driver.Schema().Kind, Settings: given}}); err != nil {
 		t.Fatal(err)
 	}
 	limit := resolved[devices.SettingTimeout].Duration()

@@ -12,7 +12,7 @@ func (s *suite) checkReadme(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	readme, kind := string(text), s.driver.Kind()
+	readme, kind := string(text), s.driver.Schema().Kind
 	requireIn := func(described, name string) {
 		if !strings.Contains(described, "`"+name+"`") {
 			t.Errorf("neither README.md nor the reference that it links to names `%s`", name)

@@ -65,7 +65,7 @@ func Start(t testing.TB, driver devices.Driver, pairs ...string) *Running {
 	}()
 	r.Stop = func() { cancel(); <-ended }
 	t.Cleanup(r.Stop)
-	if err := r.Manager.Reconcile([]devices.Spec{{ID: r.ID, Path: model.MustPath("/devices/test"), Kind: driver.Kind(), Settings: settings}}); err != nil {
+	if err := r.Manager.Reconcile([]devices.Spec{{ID: r.ID, Path: model.MustPath("/devices/test"), Kind: driver.Schema().Kind, Settings: settings}}); err != nil {
 		t.Fatal(err)
 	}
 	return r

@@ -23,9 +23,6 @@ type Driver struct{}
 
 var _ devices.Discoverer = Driver{}
 
-// Kind is "dns".
-func (Driver) Kind() string { return Kind }
-
 // Expectations names the settings that a response is checked against.
 func (Driver) Expectations() []string { return []string{"expected_answers"} }
 

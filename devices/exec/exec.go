@@ -36,9 +36,6 @@ func New(dir string) Driver {
 	return Driver{dir: absolute(dir), slots: devices.NewSlots(concurrency)}
 }
 
-// Kind is "exec".
-func (Driver) Kind() string { return Kind }
-
 // Schema declares the device; the points are added by its settings.
 func (Driver) Schema() *model.Schema { return schema }
 

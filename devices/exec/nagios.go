@@ -93,9 +93,6 @@ func NewNagios(dir string) Nagios {
 	return Nagios{Driver{dir: absolute(dir), slots: devices.NewSlots(pluginConcurrency)}}
 }
 
-// Kind is "nagios".
-func (Nagios) Kind() string { return NagiosKind }
-
 // Schema declares the device; the performance data are its children.
 func (Nagios) Schema() *model.Schema { return nagiosSchema }
 

@@ -16,9 +16,6 @@ type Driver struct{}
 
 var _ devices.Driver = Driver{}
 
-// Kind is "flows".
-func (Driver) Kind() string { return Kind }
-
 // Schema declares what all such devices have.
 func (Driver) Schema() *model.Schema { return schema }
 

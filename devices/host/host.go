@@ -35,9 +35,6 @@ type Driver struct{}
 
 var _ devices.Driver = Driver{}
 
-// Kind is "host".
-func (Driver) Kind() string { return Kind }
-
 // Schema declares the device; disks and interfaces are in children.
 func (Driver) Schema() *model.Schema { return schema }
 

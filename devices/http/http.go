@@ -30,9 +30,6 @@ type Driver struct{ Profiles mapping.Profiles }
 
 var _ devices.Discoverer = Driver{}
 
-// Kind is "http".
-func (Driver) Kind() string { return Kind }
-
 // Expectations names the settings that a response is checked against.
 func (Driver) Expectations() []string {
 	return []string{"body_contains", "body_pattern", "body_excludes"}

@@ -27,9 +27,6 @@ type Driver struct {
 
 var _ devices.Driver = Driver{}
 
-// Kind is "modbus".
-func (Driver) Kind() string { return Kind }
-
 // Schema declares what devices of all profiles have.
 func (Driver) Schema() *model.Schema { return schema }
 

@@ -35,9 +35,6 @@ type Driver struct {
 
 var _ devices.Driver = Driver{}
 
-// Kind is "mqtt".
-func (Driver) Kind() string { return Kind }
-
 // Schema declares what all such devices have.
 func (Driver) Schema() *model.Schema { return schema }
 

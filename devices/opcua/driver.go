@@ -120,9 +120,6 @@ func (Driver) Reserved() []string {
 	}
 }
 
-// Kind is "opcua".
-func (Driver) Kind() string { return Kind }
-
 // Schema declares what all such devices have.
 func (Driver) Schema() *model.Schema { return schema }
 

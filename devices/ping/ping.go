@@ -36,9 +36,6 @@ var _ devices.Discoverer = Driver{}
 // New makes a driver. A node has one.
 func New() Driver { return Driver{pool: newPool()} }
 
-// Kind is "ping".
-func (Driver) Kind() string { return Kind }
-
 // Schema declares the device.
 func (Driver) Schema() *model.Schema { return schema }
 

@@ -51,9 +51,6 @@ type Driver struct{}
 
 var _ devices.Driver = Driver{}
 
-// Kind is "plant".
-func (Driver) Kind() string { return Kind }
-
 // Schema declares the settings and functions. The variables depend on the type.
 func (Driver) Schema() *model.Schema { return schema }
 

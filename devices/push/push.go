@@ -85,9 +85,6 @@ type Driver struct{ Profiles mapping.Profiles }
 
 var _ devices.Reserver = Driver{}
 
-// Kind is "push".
-func (Driver) Kind() string { return Kind }
-
 // Schema declares what all such devices have.
 func (Driver) Schema() *model.Schema { return schema }
 

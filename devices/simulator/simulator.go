@@ -32,9 +32,6 @@ type Driver struct{}
 
 var _ devices.Driver = Driver{}
 
-// Kind is "simulator".
-func (Driver) Kind() string { return Kind }
-
 // Schema declares the device; its points are in children.
 func (Driver) Schema() *model.Schema { return schema }
 

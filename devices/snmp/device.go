@@ -34,9 +34,6 @@ var (
 	_ devices.ChildWriter = (*device)(nil)
 )
 
-// Kind is "snmp".
-func (Driver) Kind() string { return Kind }
-
 // Schema declares what every SNMP device has. Profiles add variables to it, and tables as children.
 func (Driver) Schema() *model.Schema { return driverSchema() }
 

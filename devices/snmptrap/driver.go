@@ -28,9 +28,6 @@ type Driver struct {
 
 var _ devices.Driver = Driver{}
 
-// Kind is "snmptrap".
-func (Driver) Kind() string { return Kind }
-
 // Schema declares the device.
 func (Driver) Schema() *model.Schema { return schema }
 

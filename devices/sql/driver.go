@@ -85,9 +85,6 @@ var (
 	_ devices.Reserver = Driver{}
 )
 
-// Kind is "sql".
-func (Driver) Kind() string { return Kind }
-
 // Schema declares what all such devices have.
 func (Driver) Schema() *model.Schema { return schema }
 

@@ -26,9 +26,6 @@ type Driver struct{}
 
 var _ devices.Discoverer = Driver{}
 
-// Kind is "tcp".
-func (Driver) Kind() string { return Kind }
-
 // Expectations names the settings that a response is checked against.
 func (Driver) Expectations() []string { return []string{"expect", "expect_pattern"} }
 

@@ -46,13 +46,6 @@ func Memory() Finding {
 	return memory(cgroupMemory{used, limit}, debug.SetMemoryLimit(-1))
 }
 
-// MemoryAllowed returns the memory limit of the process's control group in bytes, or 0 if there is
-// none.
-func MemoryAllowed() int64 {
-	_, limit := memlimit.Cgroup()
-	return limit
-}
-
 // cgroupMemory is the usage and limit of a control group, in bytes. A limit of 0 means none.
 type cgroupMemory struct{ used, limit int64 }
 

@@ -112,8 +112,6 @@ func leak(ctx context.Context, what string) {
 // counted from outside.
 type counter struct{ file string }
 
-func (counter) Kind() string { return "counter" }
-
 func (counter) Schema() *model.Schema {
 	word := []model.Field{{Name: "word", Type: model.TypeString, Description: "What is written."}}
 	return &model.Schema{

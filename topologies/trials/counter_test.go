@@ -17,8 +17,6 @@ import (
 // can count the calls.
 type counter struct{ file string }
 
-func (counter) Kind() string { return "counter" }
-
 func (counter) Schema() *model.Schema {
 	word := []model.Field{{Name: "word", Type: model.TypeString, Description: "What is written."}}
 	return &model.Schema{

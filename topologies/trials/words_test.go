@@ -40,11 +40,9 @@ func insides(word string) []string {
 	return []string{word + "_in_setting", word + "_in_text", word + "_in_table", word + "_in_call"}
 }
 
-func (d teller) Kind() string { return d.word + "_kind" }
-
 func (d teller) Schema() *model.Schema {
 	return &model.Schema{
-		Kind: d.Kind(), Traits: model.Traits{Tenants: model.Refused}, Description: "A " + d.word + " of a kind.",
+		Kind: d.word + "_kind", Traits: model.Traits{Tenants: model.Refused}, Description: "A " + d.word + " of a kind.",
 		Settings: []model.Setting{
 			{Name: d.word + "_setting", Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: "Of " + d.word},
 			{Name: insides(d.inside)[0], Means: model.Plain, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: "Inside of " + d.inside},

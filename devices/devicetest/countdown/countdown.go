@@ -31,9 +31,6 @@ const (
 	variableOver
 )
 
-// Kind is the name that users give to banyan create.
-func (Driver) Kind() string { return schema.Kind }
-
 // Schema declares the settings and variables of each device.
 func (Driver) Schema() *model.Schema { return schema }
 

@@ -10,6 +10,7 @@ import (
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/maintenance"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/subjects"
 	"banyan/tree"
 )
 
@@ -313,7 +314,7 @@ func (e *engine) attach(d *definition, key string, c *tree.Context, i int, check
 	in.traits = &e.Kinds.Declared(in.kind).Traits
 	in.check = check
 	in.mounted = !controller.Own(c)
-	in.device = isDevice(c.Schema) || in.kind == devices.KindAvailability && d.path.Base() == builtin.DeviceDown
+	in.device = subjects.IsDevice(c.Schema) || in.kind == devices.KindAvailability && d.path.Base() == builtin.DeviceDown
 
 	e.applyDelayOverride(in)
 
@@ -361,8 +362,6 @@ func (s *spec) mismatchOn(schema *model.Schema, variable string) string {
 	}
 	return ""
 }
-
-func isDevice(s *model.Schema) bool { return dependents.IsDevice(s) }
 
 func (e *engine) unbindPath(path model.Path, skip map[*definition]bool) {
 	for _, in := range slices.Clone(e.byPath[path]) {

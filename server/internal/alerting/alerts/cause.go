@@ -10,6 +10,7 @@ import (
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/core/subjects"
 	"banyan/tree"
 )
 
@@ -84,7 +85,7 @@ func (e *engine) offlinePart(start model.Path) model.Path {
 // downAncestor returns the device that a path is part of or, if that is suspended, the parent that is down.
 func (e *engine) downAncestor(start model.Path) model.Path {
 	c, there := e.Tree.Lookup(start)
-	for path := start; !path.IsRoot() && (!there || !isDevice(c.Schema)); {
+	for path := start; !path.IsRoot() && (!there || !subjects.IsDevice(c.Schema)); {
 		path = path.Parent()
 		c, there = e.Tree.Lookup(path)
 	}

@@ -13,6 +13,7 @@ import (
 	"banyan/server/internal/alerting/alerts/template"
 	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/subjects"
 	"banyan/tree"
 )
 
@@ -161,8 +162,8 @@ func (e *engine) labelOf(subject model.Path) string {
 	}
 	own, _ := e.Tree.Lookup(subject)
 	label := cmp.Or(own.Label, subject.Base())
-	for path := subject.Parent(); !path.IsRoot() && (own.Schema == nil || !isDevice(own.Schema)); path = path.Parent() {
-		if c, there := e.Tree.Lookup(path); there && isDevice(c.Schema) {
+	for path := subject.Parent(); !path.IsRoot() && (own.Schema == nil || !subjects.IsDevice(own.Schema)); path = path.Parent() {
+		if c, there := e.Tree.Lookup(path); there && subjects.IsDevice(c.Schema) {
 			if device := cmp.Or(c.Label, path.Base()); label == "values" { // where devices without a profile put their fields
 				label = device
 			} else {

@@ -8,6 +8,7 @@ import (
 	"banyan/devices/mqtt"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/subjects"
 	"banyan/tree"
 )
 
@@ -23,7 +24,7 @@ const (
 // deviceOf returns the device that a path is, or is a part of.
 func (e *engine) deviceOf(path model.Path) (tree.Context, bool) {
 	for ; !path.IsRoot(); path = path.Parent() {
-		if c, there := e.Tree.Lookup(path); there && isDevice(c.Schema) {
+		if c, there := e.Tree.Lookup(path); there && subjects.IsDevice(c.Schema) {
 			return c, true
 		}
 	}

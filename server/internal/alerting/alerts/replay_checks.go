@@ -12,6 +12,7 @@ import (
 	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/alerting/checks/rule"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/subjects"
 	"banyan/tree"
 )
 
@@ -132,7 +133,9 @@ func (r *replayer) changedInScope(stored, changed *tree.Context, proposed *check
 }
 
 // ofChecks returns an empty replay definition for checks.
-func ofChecks() *replay.Definition { return &replay.Definition{OfChecks: true, IsDevice: isDevice} }
+func ofChecks() *replay.Definition {
+	return &replay.Definition{OfChecks: true, IsDevice: subjects.IsDevice}
+}
 
 // addCheck adds a check on a row to a replay. It skips part-lost, since history does not record
 // which parts were expected.

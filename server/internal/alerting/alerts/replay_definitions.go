@@ -12,6 +12,7 @@ import (
 	"banyan/server/internal/alerting/alerts/series"
 	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/subjects"
 	"banyan/tree"
 )
 
@@ -71,7 +72,7 @@ func (r *replayer) definition(c *tree.Context) (*replay.Definition, error) {
 	d := &replay.Definition{
 		Policy: s.policy, Rule: s.rule, Query: r.engine.rangeOf(r.Who, query), Inputs: func() ([]model.Address, error) { return r.inputs(query) },
 		Watch: c.SettingNamed(settingWatch).Text(), LeavesOut: s.leavesOut, Mounted: s.mounted,
-		When: s.when, Clear: s.clear, MissingFor: s.missingFor, IsDevice: isDevice,
+		When: s.when, Clear: s.clear, MissingFor: s.missingFor, IsDevice: subjects.IsDevice,
 	}
 	if c.Path == diskFullPath || c.Path == certificatePath {
 		d.Caveats = []string{"while this definition is unchanged, a check decides its alerts; the replay uses its own condition"}

@@ -60,7 +60,7 @@ func (s *Service) Infer(contexts []tree.Context, failures []Failure) (ms Memos) 
 func (s *Service) learners(kind string) map[string][]*rule.Check {
 	all := s.cfg.Profiles(s.cfg.Tree).Checks()
 	for _, driver := range s.cfg.Drivers {
-		if l, has := driver.(lister); has && driver.Kind() == kind {
+		if l, has := driver.(lister); has && driver.Schema().Kind == kind {
 			all = slices.Concat(all, l.Checks())
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/dependents"
+	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/core/tags"
 	"banyan/tree"
 )
@@ -145,7 +146,7 @@ func (f *Forecast) withTagged(covers []model.Path) []model.Path {
 	all := slices.Clone(covers)
 	for _, cover := range covers {
 		top, there := f.service.cfg.Tree.Lookup(cover)
-		oneOwner := there && dependents.IsDevice(top.Schema)
+		oneOwner := there && subjects.IsDevice(top.Schema)
 		f.service.cfg.Tree.Walk(cover, nil, func(c *tree.Context) bool {
 			if c.Extra != "" || !oneOwner {
 				all = append(all, c.Path)

@@ -32,10 +32,6 @@ type reader struct {
 	sees func(c *tree.Context, variable string) bool // nil sees everything
 }
 
-func isDevice(s *model.Schema) bool {
-	return s.VariableIndex(devices.VariableLastPollDuration) >= 0 && s.VariableIndex(devices.VariableStateSince) >= 0
-}
-
 func (r reader) sample(path model.Path, name string) model.Sample {
 	reading, _ := r.tree.Read(model.Address{Path: path, Name: name})
 	return reading.Sample

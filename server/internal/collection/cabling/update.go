@@ -11,6 +11,7 @@ import (
 	"banyan/server/internal/collection/cabling/graph"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/core/subjects"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -58,7 +59,7 @@ func (s *snapshot) attachment(scope model.Path) string {
 func findDevices(t *tree.Tree, below model.Path, enter func(model.Path) bool) (found []tree.Context) {
 	last := model.Root
 	t.Walk(below, func(at model.Path) bool { return (at != last || at.IsRoot()) && enter(at) }, func(c *tree.Context) bool {
-		if isDevice(c.Schema) {
+		if subjects.IsDevice(c.Schema) {
 			found = append(found, *c)
 			last = c.Path
 		}

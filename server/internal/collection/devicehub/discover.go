@@ -235,10 +235,10 @@ func (h *Hub) discoverers(kinds string) ([]devices.Driver, error) {
 	for _, d := range h.drivers {
 		switch d.(type) {
 		case devices.Surveyor:
-			able[d.Kind()] = d
+			able[d.Schema().Kind] = d
 		case devices.Discoverer:
-			able[d.Kind()] = d
-			names = append(names, d.Kind())
+			able[d.Schema().Kind] = d
+			names = append(names, d.Schema().Kind)
 		}
 	}
 	if len(able) == 0 {
@@ -288,8 +288,8 @@ func (h *Hub) hints(drivers []devices.Driver, texts map[string]string) (map[stri
 	hints := map[string]devices.Settings{}
 	used := map[string]bool{}
 	for _, d := range drivers {
-		schema := h.kinds[d.Kind()].Schema
-		hints[d.Kind()] = devices.Settings{}
+		schema := h.kinds[d.Schema().Kind].Schema
+		hints[d.Schema().Kind] = devices.Settings{}
 		for name, text := range texts {
 			at := schema.SettingIndex(name)
 			if at < 0 {
@@ -302,7 +302,7 @@ func (h *Hub) hints(drivers []devices.Driver, texts map[string]string) (map[stri
 			if err != nil { // its text may quote the value, which can be secret
 				return nil, model.Errorf(model.KindInvalid, "the hint %s is not a valid %s", name, schema.Settings[at].Type)
 			}
-			used[name], hints[d.Kind()][name] = true, v
+			used[name], hints[d.Schema().Kind][name] = true, v
 		}
 	}
 	for _, name := range sortedKeys(texts) {

@@ -22,8 +22,6 @@ type hanging struct {
 	released <-chan struct{}
 }
 
-func (hanging) Kind() string { return "hanging" }
-
 func (d hanging) Discover(context.Context, netip.Addr, devices.Settings) (devices.Found, bool, error) {
 	<-d.released
 	return devices.Found{}, false, nil

@@ -41,7 +41,7 @@ func (h *Hub) Module() controller.Module {
 // driver returns the driver of a kind, or nil.
 func (h *Hub) driver(kind string) devices.Driver {
 	for _, d := range h.drivers {
-		if d.Kind() == kind {
+		if d.Schema().Kind == kind {
 			return d
 		}
 	}

@@ -30,7 +30,7 @@ func (h *Hub) checkSettings(view controller.View, kind string, settings devices.
 	}
 
 	options := h.options
-	options.Drivers = slices.DeleteFunc(h.driversWith(pending), func(d devices.Driver) bool { return d.Kind() != kind })
+	options.Drivers = slices.DeleteFunc(h.driversWith(pending), func(d devices.Driver) bool { return d.Schema().Kind != kind })
 	trial, err := devices.New(options) // it is never run
 	if err != nil {
 		return err

@@ -119,7 +119,8 @@ func (s Sight) Affected(definition model.Path, subject *access.Subject, all int)
 	return visible
 }
 
-// IsDevice reports whether a schema is that of a device, own or mounted.
+// IsDevice reports whether a schema is that of a device, own or mounted. It does not use the kind,
+// because a mounted context may come from a driver that this node lacks.
 func IsDevice(s *model.Schema) bool {
 	return s.VariableIndex(devices.VariableLastPollDuration) >= 0 && s.VariableIndex(devices.VariableStateSince) >= 0
 }

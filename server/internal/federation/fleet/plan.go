@@ -200,7 +200,7 @@ type expecting interface {
 // dropsExpectation reports whether an edit makes a device check less than before.
 func (f *Fleet) dropsExpectation(kind string, e *settingsfile.Edit) bool {
 	for _, d := range f.cfg.Drivers {
-		if checker, is := d.(expecting); is && d.Kind() == kind {
+		if checker, is := d.(expecting); is && d.Schema().Kind == kind {
 			return slices.ContainsFunc(e.Settings, func(s model.Argument) bool {
 				return s.Value.IsNone() && slices.Contains(checker.Expectations(), s.Name)
 			})

@@ -8,6 +8,7 @@ import (
 
 	"banyan/devices"
 	"banyan/model"
+	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/reporting/reports/document"
 	"banyan/server/internal/reporting/reports/tally"
 	"banyan/server/internal/timeseries/history/archive"
@@ -24,7 +25,7 @@ func share(part, whole time.Duration) any {
 func (r *run) availability(ctx context.Context) error {
 	all, err := r.seriesOf(ctx, func(s *model.Schema) []string {
 		// Of a removed device, only the variables that have history are known.
-		usesDeviceState := r.condition == nil && (isDevice(s) || r.cfg.Kinds.IsDevice(s.Kind))
+		usesDeviceState := r.condition == nil && (subjects.IsDevice(s) || r.cfg.Kinds.IsDevice(s.Kind))
 		if usesDeviceState && s.VariableIndex(devices.VariableState) >= 0 {
 			return []string{devices.VariableState}
 		}

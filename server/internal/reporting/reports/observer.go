@@ -8,6 +8,7 @@ import (
 	"banyan/internal/condition"
 	"banyan/internal/invalid"
 	"banyan/model"
+	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/reporting/reports/tally"
 	"banyan/server/internal/timeseries/history/archive"
 )
@@ -104,7 +105,7 @@ func (o *observer) point(p archive.Point, since int64) (err error) {
 
 func (o *observer) classify(v model.Value) (tally.State, error) {
 	s := o.series
-	holds, err := o.condition.Holds(&condition.Input{Value: v, Path: s.Path, Kind: s.Schema.Kind, Device: isDevice(s.Schema)})
+	holds, err := o.condition.Holds(&condition.Input{Value: v, Path: s.Path, Kind: s.Schema.Kind, Device: subjects.IsDevice(s.Schema)})
 	if err != nil {
 		return 0, invalid.Setting(settingUp, "compare value with something of its type", "it cannot be evaluated for a %s: %v", s.Type, err)
 	} else if holds {

@@ -10,6 +10,7 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/reporting/reports/document"
 	"banyan/server/internal/reporting/reports/tally"
 	"banyan/server/internal/timeseries/history"
@@ -107,13 +108,13 @@ func (r *run) labelOf(path model.Path, removed map[model.Path]tree.Context) stri
 		if label = c.Label; label != "" {
 			r.addSource(path, c.Schema.Kind, "", model.EntryUnknown)
 		}
-		if isDevice(c.Schema) {
+		if subjects.IsDevice(c.Schema) {
 			return label
 		}
 	}
 
 	for above := path.Parent(); !above.IsRoot(); above = above.Parent() {
-		if c, seen := visible(above); seen && isDevice(c.Schema) && c.Label != "" {
+		if c, seen := visible(above); seen && subjects.IsDevice(c.Schema) && c.Label != "" {
 			r.addSource(above, c.Schema.Kind, "", model.EntryUnknown)
 			rest, _ := above.Below(path)
 			return c.Label + " / " + cmp.Or(label, rest.String()[1:])

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"banyan/devices"
 	"banyan/internal/condition"
 	"banyan/model"
+	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/core/tags"
 	"banyan/server/internal/reporting/reports/document"
 	"banyan/server/internal/timeseries/history"
@@ -32,10 +32,6 @@ type entry struct {
 	*subject
 	readings []reading
 	tags     model.Tags
-}
-
-func isDevice(s *model.Schema) bool {
-	return s.VariableIndex(devices.VariableLastPollDuration) >= 0 && s.VariableIndex(devices.VariableStateSince) >= 0
 }
 
 func fitsCell(t model.Type) bool { return t != model.TypeTable && t != model.TypeBytes }
@@ -168,7 +164,7 @@ func (r *run) filter(e *entry) (holds, certain bool, err error) {
 	}
 
 	in := &condition.Input{
-		Path: e.Path, Kind: e.Schema.Kind, Device: isDevice(e.Schema), Now: model.TimeOf(r.at),
+		Path: e.Path, Kind: e.Schema.Kind, Device: subjects.IsDevice(e.Schema), Now: model.TimeOf(r.at),
 		Vars: input(r.condition.Vars), Settings: input(r.condition.Settings),
 	}
 	if i := slices.IndexFunc(e.readings, func(v reading) bool { return r.isFirst(v.name) }); i >= 0 {

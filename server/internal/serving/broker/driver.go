@@ -53,9 +53,6 @@ type Driver struct {
 
 var _ devices.Driver = Driver{}
 
-// Kind is "mqtt-broker".
-func (Driver) Kind() string { return Kind }
-
 // Schema declares the settings, variables and functions.
 func (Driver) Schema() *model.Schema { return schema }
 

@@ -10,16 +10,10 @@ import (
 	"banyan/tree"
 )
 
-// IsDevice reports whether a schema is that of a device. It does not use the kind, because a
-// mounted context may come from a driver that this node lacks.
-func IsDevice(s *model.Schema) bool {
-	return subjects.IsDevice(s)
-}
-
 // ParentOf returns the parent that a device names.
 func ParentOf(c *tree.Context) (model.Path, bool) {
 	to, inside := c.SettingNamed(devices.SettingParent).Ref()
-	return to.Path, inside && IsDevice(c.Schema)
+	return to.Path, inside && subjects.IsDevice(c.Schema)
 }
 
 // Children maps each device to the devices that name it as their parent.
@@ -63,7 +57,7 @@ func MountedOver(t *tree.Tree, link string) (points []model.Path, devices int) {
 // DevicesBelow counts the devices in a subtree.
 func DevicesBelow(t *tree.Tree, path model.Path) (devices int) {
 	t.Walk(path, nil, func(c *tree.Context) bool {
-		if IsDevice(c.Schema) {
+		if subjects.IsDevice(c.Schema) {
 			devices++
 		}
 		return true

@@ -17,7 +17,6 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
-	"banyan/server/internal/alerting/alerts/dependents"
 	"banyan/server/internal/alerting/alerts/index"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/core/auth"
@@ -91,7 +90,7 @@ func (f *filter) message(a *index.Alert) *apiv1.Alert {
 		m.Cause = f.sight().Window(a.Root, window).String()
 	}
 	for path := a.Path; !path.IsRoot() && m.GetDevice() == ""; path = path.Parent() {
-		if c, there := f.tree.Lookup(path); there && dependents.IsDevice(c.Schema) && controller.Sees(f.decider, f.who, &c) {
+		if c, there := f.tree.Lookup(path); there && subjects.IsDevice(c.Schema) && controller.Sees(f.decider, f.who, &c) {
 			m.Device = path.String()
 		}
 	}

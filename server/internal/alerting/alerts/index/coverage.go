@@ -7,7 +7,6 @@ import (
 
 	"banyan/access"
 	"banyan/model"
-	"banyan/server/internal/alerting/alerts/dependents"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/subjects"
 	"banyan/tree"
@@ -18,7 +17,7 @@ import (
 // does not mean that all is well. The result does not depend on whether any alerts exist.
 func (x *Index) LeftOut(d *access.Decider, who access.Principal, path model.Path) []string {
 	for at := path; !at.IsRoot(); at = at.Parent() {
-		if c, there := x.Tree.Lookup(at); there && dependents.IsDevice(c.Schema) {
+		if c, there := x.Tree.Lookup(at); there && subjects.IsDevice(c.Schema) {
 			path = at // path was a part of this device
 		}
 	}
@@ -28,7 +27,7 @@ func (x *Index) LeftOut(d *access.Decider, who access.Principal, path model.Path
 	descend := func(at model.Path) bool { return (at.IsRoot() || at != device) && d.MayMatchBelow(who, at) }
 	x.Tree.Walk(path, descend, func(c *tree.Context) bool {
 		if _, known := isDevice[c.Schema]; !known {
-			isDevice[c.Schema] = dependents.IsDevice(c.Schema)
+			isDevice[c.Schema] = subjects.IsDevice(c.Schema)
 		}
 		if !isDevice[c.Schema] || !controller.Sees(d, who, c) {
 			return true

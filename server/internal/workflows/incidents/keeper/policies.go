@@ -11,9 +11,9 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/builtin"
-	"banyan/server/internal/alerting/alerts/dependents"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/runas"
+	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/core/tags"
 	"banyan/server/internal/workflows/incidents/index"
 	"banyan/server/internal/workflows/incidents/policy"
@@ -150,7 +150,7 @@ func (p *pass) factsOf(r *activePolicy, a *alerts.Alert) *policy.Facts {
 
 	f.Device = cmp.Or(p.alerts[a.Cause], a).Path
 	for path := f.Device; !path.IsRoot(); path = path.Parent() {
-		if c, exists := p.Tree.Lookup(path); exists && dependents.IsDevice(c.Schema) {
+		if c, exists := p.Tree.Lookup(path); exists && subjects.IsDevice(c.Schema) {
 			f.Device = path
 			break
 		} else if exists && c.Schema.Kind == devices.KindAvailability { // an MQTT device, and not its broker
