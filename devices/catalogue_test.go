@@ -52,7 +52,7 @@ func TestTableOfShippedChecks(t *testing.T) {
 		}
 	}
 	for _, driver := range []interface {
-		Kind() string
+		Schema() *model.Schema
 		Checks() []profiles.DeviceCheck
 	}{snmp.Driver{}, host.Driver{}, ping.Driver{}, http.Driver{}, tcp.Driver{}, dns.Driver{}} {
 		add("**"+driver.Schema().Kind+"**", driver.Checks())
