@@ -154,18 +154,13 @@ earlier with --head. This command prints the current head, which is also the var
 verification fails.`,
 		Example: "  banyan audit verify\n  banyan audit verify --head 4711:9f2c...",
 		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
+		RunE: c.Connected(func(ctx context.Context, client *cli.Client, _ []string) error {
 			answer, err := client.System(ctx, "verify_audit", cli.Texts("head", head))
 			if err != nil {
 				return err
 			}
 			return printVerified(c, answer)
-		},
+		}),
 	}
 	cmd.Flags().StringVar(&head, "head", "", "a head recorded earlier, as NUMBER:HASH")
 	return cmd

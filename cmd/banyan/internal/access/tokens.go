@@ -23,14 +23,9 @@ func newTokens(c *cli.Invocation) *cobra.Command {
 token's secret is shown only when it is created.`,
 		Example: "  banyan tokens\n  banyan tokens add backup --of alice --expires 720h\n  banyan remove /users/alice/tokens/4f1c2a9e0b7d",
 		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
+		RunE: c.Connected(func(ctx context.Context, client *cli.Client, _ []string) error {
 			return showTokens(ctx, c, client)
-		},
+		}),
 	}
 	cmd.AddCommand(newTokenAdd(c))
 	return cmd

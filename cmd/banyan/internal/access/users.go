@@ -1,6 +1,7 @@
 package access
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -213,12 +214,7 @@ func newUserLocks(c *cli.Invocation) *cobra.Command {
 name or 50 per address within 15 minutes. API tokens and open sessions are not affected.`,
 		Example: "  banyan users locks",
 		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
+		RunE: c.Connected(func(ctx context.Context, client *cli.Client, _ []string) error {
 			answer, err := client.System(ctx, "locks", nil)
 			if err != nil {
 				return err
@@ -233,7 +229,7 @@ name or 50 per address within 15 minutes. API tokens and open sessions are not a
 				t.Add(cli.OrDash(rows.Cell(i, "what")), rows.Cell(i, "kind"), rows.Cell(i, "tries"), timeUntil(rows.Cell(i, "until"), now))
 			}
 			return t.Write(c.Out)
-		},
+		}),
 	}
 }
 
@@ -244,12 +240,7 @@ func newUserUnlock(c *cli.Invocation) *cobra.Command {
 		Long:    `Clear the lockout of a user name or address that "banyan users locks" lists.`,
 		Example: "  banyan users unlock alice",
 		Args:    cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
+		RunE: c.Connected(func(ctx context.Context, client *cli.Client, args []string) error {
 			answer, err := client.System(ctx, "unlock", cli.Texts("what", args[0]))
 			if err != nil {
 				return err
@@ -264,6 +255,6 @@ func newUserUnlock(c *cli.Invocation) *cobra.Command {
 				return c.Printf("%s was not locked\n", cli.Clean(args[0]))
 			}
 			return c.Printf("unlocked %s\n", cli.Clean(args[0]))
-		},
+		}),
 	}
 }

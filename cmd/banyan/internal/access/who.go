@@ -22,12 +22,7 @@ sessions. The first rule whose pattern matches a path decides. --all lists every
 logged in.`,
 		Example: "  banyan who\n  banyan who --all",
 		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
+		RunE: c.Connected(func(ctx context.Context, client *cli.Client, _ []string) error {
 			if all {
 				return showSessions(ctx, c, client, "")
 			}
@@ -36,7 +31,7 @@ logged in.`,
 				return err
 			}
 			return printWho(c, who)
-		},
+		}),
 	}
 	cmd.Flags().BoolVar(&all, "all", false, "list everyone who is logged in")
 	return cmd

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"strings"
 
 	"banyan/cmd/banyan/internal/cli"
@@ -21,12 +22,7 @@ root they know is still valid.`,
   banyan identity rotate
   banyan identity --json`,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
+		RunE: c.Connected(func(ctx context.Context, client *cli.Client, _ []string) error {
 			answer, err := client.Call(ctx, model.Address{Path: model.MustPath("/system"), Name: "identity"}, cli.Named{})
 			if err != nil {
 				return err
@@ -60,7 +56,7 @@ root they know is still valid.`,
 				}
 			}
 			return nil
-		},
+		}),
 	}
 	cmd.AddCommand(newRotate(c), newIdentityReset(c))
 	return cmd
@@ -80,12 +76,7 @@ that case, rotate and then renew each link: run "banyan invite --again LINK" on 
 "banyan join TOKEN" here.`,
 		Example: "  banyan identity rotate",
 		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
+		RunE: c.Connected(func(ctx context.Context, client *cli.Client, _ []string) error {
 			answer, err := client.Call(ctx, model.Address{Path: model.MustPath("/system"), Name: "rotate_root"}, cli.Named{})
 			if err != nil {
 				return err
@@ -97,6 +88,6 @@ that case, rotate and then renew each link: run "banyan invite --again LINK" on 
 				}{cli.Result(answer, "root"), cli.Result(answer, "until")})
 			}
 			return c.Printf("%s\n", cli.Clean("the root is "+cli.Result(answer, "root")+", until "+cli.WholeSeconds(cli.Result(answer, "until"))))
-		},
+		}),
 	}
 }

@@ -1,6 +1,8 @@
 package admin
 
 import (
+	"context"
+
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/internal/rest"
 	"banyan/model"
@@ -29,17 +31,7 @@ it at the node that mounts the site. It changes nothing on the site's own machin
 		Example:           "  banyan retire /sites/kiel --dry-run\n  banyan retire /sites/kiel --yes",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.CompletePath,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := cli.ParsePath(cmd, args)
-			if err != nil {
-				return err
-			}
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
-
+		RunE: cli.ConnectedFor(c, cli.ParsePath, func(ctx context.Context, client *cli.Client, path model.Path) error {
 			q.Path, q.DryRun = path.String(), dryRun || !yes
 			done, err := cli.Ask(ctx, client, "retire", model.Address{Path: path}, client.Sites.Retire, &q)
 			if err != nil {
@@ -49,7 +41,7 @@ it at the node that mounts the site. It changes nothing on the site's own machin
 				return err
 			}
 			return &model.Error{Kind: model.KindConflict, Op: "retire", Path: path, Detail: "nothing was removed", Remedy: "add --yes to retire it"}
-		},
+		}),
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "retire it; this cannot be undone")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only list what would go and what would stay")

@@ -1,6 +1,7 @@
 package alerting
 
 import (
+	"context"
 	"strconv"
 	"strings"
 	"time"
@@ -129,12 +130,7 @@ func newAlertsShow(c *cli.Invocation) *cobra.Command {
 		Example:           "  banyan alerts show k3v9",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.CompleteAlert,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
+		RunE: c.Connected(func(ctx context.Context, client *cli.Client, args []string) error {
 			found, err := cli.Ask(ctx, client, "alerts show", model.Address{}, client.Alerts.GetAlert, &apiv1.GetAlertRequest{Id: args[0]})
 			switch {
 			case err != nil:
@@ -143,7 +139,7 @@ func newAlertsShow(c *cli.Invocation) *cobra.Command {
 				return c.PrintJSON(rest.AlertDetailOf(found))
 			}
 			return printAlert(c, found)
-		},
+		}),
 	}
 }
 
@@ -186,12 +182,7 @@ chattering if it was raised three times within a minute, and stale if it has bee
 than 24 hours.`,
 		Example: "  banyan alerts stats\n  banyan alerts stats --since 168h --path /sites/berlin",
 		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
+		RunE: c.Connected(func(ctx context.Context, client *cli.Client, _ []string) error {
 			stats, err := cli.Ask(ctx, client, "alerts stats", model.Address{}, client.Alerts.GetAlertStats, q)
 			switch {
 			case err != nil:
@@ -200,7 +191,7 @@ than 24 hours.`,
 				return c.PrintJSON(rest.AlertStatsOf(stats))
 			}
 			return printAlertStats(c, stats)
-		},
+		}),
 	}
 	alertPeriodFlags(cmd, q, "24h")
 	return cmd

@@ -202,12 +202,7 @@ func newChecksOverrides(c *cli.Invocation) *cobra.Command {
 		Long:    "List the overrides of this node and of the nodes below it. Each is a context, which `banyan remove` removes.",
 		Example: "  banyan checks overrides",
 		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
+		RunE: c.Connected(func(ctx context.Context, client *cli.Client, _ []string) error {
 			found, err := client.Find(ctx, model.Root, &apiv1.FindRequest{Path: "/", Kinds: []string{"check-override"}}, maxCheckNodes)
 			if err != nil {
 				return err
@@ -217,7 +212,7 @@ func newChecksOverrides(c *cli.Invocation) *cobra.Command {
 				return nil
 			}
 			return printOverrides(ctx, c, client, found.GetEntries())
-		},
+		}),
 	}
 }
 

@@ -2,6 +2,7 @@ package alerting
 
 import (
 	"cmp"
+	"context"
 	"strings"
 
 	"banyan/cmd/banyan/internal/cli"
@@ -27,19 +28,14 @@ exit code is 5.`,
 		Example:           "  banyan explain alert k3v9\n  banyan explain alert k3v9q2xa1njd5c8 --json",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.CompleteAlert,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
+		RunE: c.Connected(func(ctx context.Context, client *cli.Client, args []string) error {
 			explained, err := cli.Ask(ctx, client, "explain alert", model.Address{}, client.Alerts.ExplainAlert, &apiv1.ExplainAlertRequest{Id: args[0]})
 			if err != nil {
 				return err
 			}
 
 			return cmp.Or(printAlertExplanation(c, explained), cli.Incomplete("explain alert", unreachableNodes(explained)))
-		},
+		}),
 	}
 }
 

@@ -28,19 +28,13 @@ func newOnCall(c *cli.Invocation) *cobra.Command {
 covered, nobody, or unknown while the rota's node is unreachable; the exit code is then 5.
 Create a rota with "banyan create /rotas/NAME rota users=A,B".`,
 		Example: "  banyan oncall\n  banyan oncall --json",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
-
+		RunE: c.Connected(func(ctx context.Context, client *cli.Client, _ []string) error {
 			list, err := fetchOnCall(ctx, client)
 			if err != nil {
 				return err
 			}
 			return printOnCall(c, list)
-		},
+		}),
 	}
 	cmd.AddCommand(newOnCallSchedule(c), newOnCallOverrides(c), newOnCallFeed(c), newOnCallContact(c))
 	return cmd

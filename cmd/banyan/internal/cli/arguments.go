@@ -209,6 +209,15 @@ func ParseAddress(cmd *cobra.Command, text string) (model.Address, error) {
 	return address, nil
 }
 
+// ParseLink returns the path of the link that the first argument names.
+func ParseLink(cmd *cobra.Command, args []string) (model.Path, error) {
+	path, err := LinksPath.Child(args[0])
+	if err != nil {
+		return path, Usagef(cmd, "%v", err)
+	}
+	return path, nil
+}
+
 // ParsePath reads an optional path, which defaults to the root.
 func ParsePath(cmd *cobra.Command, args []string) (model.Path, error) {
 	if len(args) == 0 {

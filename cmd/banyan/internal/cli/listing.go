@@ -74,14 +74,9 @@ func Until(r Reading, now time.Time) string {
 func (l Listing) Command(c *Invocation, use, short, long, example string) *cobra.Command {
 	return &cobra.Command{
 		Use: use, Short: short, Long: long, Example: example, Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
+		RunE: c.Connected(func(ctx context.Context, client *Client, _ []string) error {
 			return l.Show(ctx, c, client)
-		},
+		}),
 	}
 }
 

@@ -34,18 +34,9 @@ has run. The URL can do nothing else, and does not expire. The previous one stop
   banyan job-url /devices/backup --revoke`,
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.CompletePath,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := cli.ParsePath(cmd, args)
-			if err != nil {
-				return err
-			}
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
+		RunE: cli.ConnectedFor(c, cli.ParsePath, func(ctx context.Context, client *cli.Client, path model.Path) error {
 			return j.run(ctx, client, path)
-		},
+		}),
 	}
 	cmd.Flags().StringVar(&j.address, "address", "", "HOST:PORT at which the job reaches the API of the device's own node")
 	cmd.Flags().BoolVar(&j.revoke, "revoke", false, "end the current URL, and make no new one")

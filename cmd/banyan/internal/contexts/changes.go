@@ -171,22 +171,13 @@ from any tier, for a user who may set those secrets.`,
 		Example:           "  banyan changes erase /devices/switch1 --secrets-only\n  banyan changes erase 3f9a1c02b7de",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.CompletePath,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			query, err := pathOrID(cmd, args)
-			if err != nil {
-				return err
-			}
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
-
+		RunE: cli.ConnectedFor(c, pathOrID, func(ctx context.Context, client *cli.Client, query url.Values) error {
 			query.Set("secrets_only", strconv.FormatBool(secretsOnly))
 			var erased rest.Erased
 			if err := askRoute(ctx, client, "erase", http.MethodDelete, "/changes?"+query.Encode(), nil, &erased); err != nil {
 				return err
 			}
+			var err error
 			switch {
 			case c.JSON:
 				err = c.PrintJSON(erased)
@@ -199,7 +190,7 @@ from any tier, for a user who may set those secrets.`,
 				return err
 			}
 			return noteGaps(c, "erase", erased.Gaps)
-		},
+		}),
 	}
 	cmd.Flags().BoolVar(&secretsOnly, "secrets-only", false, "keep the changes, and delete only the secrets that they replaced")
 	return cmd

@@ -25,16 +25,7 @@ file's header.`,
   banyan export /devices > devices.yaml`,
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: c.CompletePath,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := cli.ParsePath(cmd, args)
-			if err != nil {
-				return err
-			}
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
+		RunE: cli.ConnectedFor(c, cli.ParsePath, func(ctx context.Context, client *cli.Client, path model.Path) error {
 			state, err := fetchState(ctx, client, path)
 			if err != nil {
 				return err
@@ -44,7 +35,7 @@ file's header.`,
 			noteUnreachable(ctx, c, client, []string{state.OwnerOf(path)})
 			_, err = c.Out.Write(settingsfile.Write(state, path))
 			return err
-		},
+		}),
 	}
 }
 

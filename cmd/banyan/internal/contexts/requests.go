@@ -1,6 +1,7 @@
 package contexts
 
 import (
+	"context"
 	"strconv"
 	"strings"
 
@@ -32,12 +33,7 @@ Only the originating node resends a request. A request is never executed twice u
 declared idempotent. Finished requests are kept for a day.`,
 		Example: "  banyan set /sites/berlin/devices/plc:limit 40 --until 2h\n  banyan requests\n  banyan requests show ID --wait\n  banyan requests cancel ID",
 		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
+		RunE: c.Connected(func(ctx context.Context, client *cli.Client, _ []string) error {
 			t := &cli.Table{}
 			t.Add("REQUEST", "FATE", "SINCE", "UNTIL", "ROLE", "WHO", "DOES", "TRIES", "WHY")
 			for after, more := "", true; more; {
@@ -62,7 +58,7 @@ declared idempotent. Finished requests are kept for a day.`,
 				return nil
 			}
 			return t.Write(c.Out)
-		},
+		}),
 	}
 	cmd.Flags().BoolVar(&all, "all", false, "include finished requests")
 	cmd.AddCommand(newRequestsShow(c), newRequestsCancel(c))
@@ -116,12 +112,7 @@ prefix of at least four digits.`,
 		Example:           "  banyan requests cancel 00112233445566778899aabbccddeeff",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: completeRequest(c),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
+		RunE: c.Connected(func(ctx context.Context, client *cli.Client, args []string) error {
 			info, err := cli.Ask(ctx, client, "requests cancel", model.Address{}, client.Trees.CancelRequest, &apiv1.CancelRequestRequest{Id: args[0]})
 			switch {
 			case err != nil:
@@ -130,7 +121,7 @@ prefix of at least four digits.`,
 				return c.PrintJSON(cli.RequestOf(info))
 			}
 			return c.Printf("cancelled: %s %s\n", cli.Clean(info.GetOperation()), cli.Clean(cli.AddressOf(info)))
-		},
+		}),
 	}
 }
 

@@ -1,6 +1,7 @@
 package contexts
 
 import (
+	"context"
 	"encoding/json"
 	"net/http"
 	"slices"
@@ -29,13 +30,7 @@ A replaced secret is put back only with --with-secrets. What lacks its secret co
 so does a definition that can command equipment.`,
 		Example: "  banyan undo 3f9a1c02b7de --dry-run\n  banyan undo 3f9a1c02b7de --with-secrets",
 		Args:    cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
-
+		RunE: c.Connected(func(ctx context.Context, client *cli.Client, args []string) error {
 			request.ID = args[0]
 			body, _ := json.Marshal(request) // texts and booleans always encode
 			var done rest.Undone
@@ -53,7 +48,7 @@ so does a definition that can command equipment.`,
 				return model.Errorf(model.KindUnsupported, "undo: nothing of it can be undone")
 			}
 			return nil
-		},
+		}),
 	}
 	flags := cmd.Flags()
 	flags.BoolVar(&request.DryRun, "dry-run", false, "have the owners check it, and show what it would do")

@@ -268,18 +268,13 @@ func newEventsShow(c *cli.Invocation) *cobra.Command {
 		Long:    `Show one event with its fields and raw bytes. KEY is the first column of "banyan events".`,
 		Example: "  banyan events show 3638784512000000000",
 		Args:    cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
+		RunE: c.Connected(func(ctx context.Context, client *cli.Client, args []string) error {
 			found, err := fetchEvent(ctx, client, log, args[0])
 			if err != nil {
 				return err
 			}
 			return printEvent(c, found)
-		},
+		}),
 	}
 	addLogFlag(cmd, &log)
 	return cmd

@@ -1,6 +1,7 @@
 package events
 
 import (
+	"context"
 	"strconv"
 
 	"banyan/cmd/banyan/internal/cli"
@@ -22,12 +23,7 @@ fetched from the node that runs the rule, so they need not have been replicated.
 correlated event's key, the first column of "banyan events".`,
 		Example: "  banyan events --name incident\n  banyan events behind 3638784512000000000",
 		Args:    cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
+		RunE: c.Connected(func(ctx context.Context, client *cli.Client, args []string) error {
 			correlated, err := fetchEvent(ctx, client, log, args[0])
 			if err != nil {
 				return err
@@ -54,7 +50,7 @@ correlated event's key, the first column of "banyan events".`,
 				c.Note("there may be more: continue with --after %s", rows.Cell(n-1, "key"))
 			}
 			return rows.Print("time", "severity", "source", "path", "message").Write(c.Out)
-		},
+		}),
 	}
 	cmd.Flags().IntVar(&limit, "limit", 100, "maximum number of events, 1 to 1000")
 	cmd.Flags().Int64Var(&after, "after", 0, "continue after the event with this key")

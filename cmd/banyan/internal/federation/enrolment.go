@@ -1,6 +1,7 @@
 package federation
 
 import (
+	"context"
 	"strings"
 
 	"banyan/cmd/banyan/internal/cli"
@@ -83,18 +84,13 @@ func linksAction(c *cli.Invocation, use, pastTense, function, parameter, listFun
 	return &cobra.Command{
 		Use: use, Short: short, Long: long, Example: example, Args: cobra.ExactArgs(1),
 		ValidArgsFunction: completeListed(c, listFunction, column, state),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
+		RunE: c.Connected(func(ctx context.Context, client *cli.Client, args []string) error {
 			answer, err := client.Call(ctx, model.Address{Path: cli.LinksPath, Name: function}, cli.Named{Texts: cli.Texts(parameter, args[0])})
 			if err != nil {
 				return err
 			}
 			return c.PrintDone(pastTense+" "+cli.Clean(args[0]), cli.DoneJSON{Mirrored: true, Via: answer.GetVia()})
-		},
+		}),
 	}
 }
 

@@ -1,6 +1,8 @@
 package federation
 
 import (
+	"context"
+
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/internal/doctor"
 	"banyan/model"
@@ -21,16 +23,7 @@ Run this on the node that dials. The exit code is 1 if there is a problem.`,
 		Example:           "  banyan explain link hq\n  banyan explain link hq --json",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.CompleteChild(cli.LinksPath),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := cli.LinksPath.Child(args[0])
-			if err != nil {
-				return cli.Usagef(cmd, "%v", err)
-			}
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
+		RunE: cli.ConnectedFor(c, cli.ParseLink, func(ctx context.Context, client *cli.Client, path model.Path) error {
 			answer, err := client.Call(ctx, model.Address{Path: path, Name: "explain"}, cli.Named{})
 			if err != nil {
 				return err
@@ -43,7 +36,7 @@ Run this on the node that dials. The exit code is 1 if there is a problem.`,
 				})
 			}
 			return printDiagnosis(c, cli.Result(answer, "ok") == "true", cli.Result(answer, "verdict"), cli.Result(answer, "state"), found)
-		},
+		}),
 	}
 }
 

@@ -89,11 +89,11 @@ func allPages(ctx context.Context, client *cli.Client, function model.Address, n
 }
 
 // assignmentPath takes a name, or the path of an assignment at another node.
-func assignmentPath(cmd *cobra.Command, name string) (model.Path, error) {
-	if strings.HasPrefix(name, "/") {
-		return cli.ParsePath(cmd, []string{name})
+func assignmentPath(cmd *cobra.Command, args []string) (model.Path, error) {
+	if strings.HasPrefix(args[0], "/") {
+		return cli.ParsePath(cmd, args)
 	}
-	path, err := fleetFolder.Child(name)
+	path, err := fleetFolder.Child(args[0])
 	if err != nil {
 		return path, cli.Usagef(cmd, "%v", err)
 	}
@@ -138,7 +138,7 @@ A staged assignment also shows each site's ring, and how its roll-out stands.`,
 			}
 			var paths []model.Path
 			for _, name := range args {
-				path, err := assignmentPath(cmd, name)
+				path, err := assignmentPath(cmd, []string{name})
 				if err != nil {
 					return err
 				}
@@ -234,7 +234,7 @@ with the path SITE. It returns at once; a site that is offline gets it when it i
 		Example: "  banyan fleet sync base\n  banyan fleet sync base /sites/berlin",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := assignmentPath(cmd, args[0])
+			path, err := assignmentPath(cmd, args)
 			if err != nil {
 				return err
 			}

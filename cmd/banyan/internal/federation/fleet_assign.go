@@ -41,7 +41,7 @@ When changing an assignment, flags that you leave out keep their values. "banyan
   banyan fleet assign ups --sites '/regions/*/sites/*' --tags env=prod --device-profile acme-ups.yaml`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := assignmentPath(cmd, args[0])
+			path, err := assignmentPath(cmd, args)
 			if err != nil {
 				return err
 			}

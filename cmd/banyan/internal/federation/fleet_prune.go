@@ -21,7 +21,7 @@ Nothing is removed that the assignment did not create, or that another assignmen
 		Example: "  banyan fleet prune base\n  banyan fleet prune base /sites/berlin --yes",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := assignmentPath(cmd, args[0])
+			path, err := assignmentPath(cmd, args)
 			if err != nil {
 				return err
 			}

@@ -18,18 +18,8 @@ status" shows. Sites that took the version back get it again, with a new trial. 
 version instead, assign it again.`,
 		Example: "  banyan fleet resume base",
 		Args:    cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := assignmentPath(cmd, args[0])
-			if err != nil {
-				return err
-			}
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
-
-			_, err = client.Call(ctx, model.Address{Path: path, Name: "resume"}, cli.Named{})
+		RunE: cli.ConnectedFor(c, assignmentPath, func(ctx context.Context, client *cli.Client, path model.Path) error {
+			_, err := client.Call(ctx, model.Address{Path: path, Name: "resume"}, cli.Named{})
 			if err != nil {
 				return err
 			}
@@ -37,7 +27,7 @@ version instead, assign it again.`,
 				return c.PrintJSON(map[string]string{"resumed": path.String()})
 			}
 			return c.Printf("resumed the roll-out of %s\n", path)
-		},
+		}),
 	}
 }
 

@@ -42,7 +42,7 @@ The exit code is 5 if a site is partial or unknown. It waits up to two minutes, 
   banyan fleet try new --sites '/sites/*' --file new.yaml`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := assignmentPath(cmd, args[0])
+			path, err := assignmentPath(cmd, args)
 			if err != nil {
 				return err
 			}

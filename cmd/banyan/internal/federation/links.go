@@ -1,6 +1,8 @@
 package federation
 
 import (
+	"context"
+
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/model"
 
@@ -47,16 +49,7 @@ on. A consumer hides the history that it has copied; "banyan links purge" has it
 		Example:           "  banyan links revoke berlin",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.CompleteChild(cli.LinksPath),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := cli.LinksPath.Child(args[0])
-			if err != nil {
-				return cli.Usagef(cmd, "%v", err)
-			}
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
+		RunE: cli.ConnectedFor(c, cli.ParseLink, func(ctx context.Context, client *cli.Client, path model.Path) error {
 			edit := cli.ChangeOf(path, cli.Named{Texts: cli.Texts("revoked", "true")})
 			if dryRun {
 				return c.TryEdit(ctx, client, "revoke", path, edit)
@@ -68,7 +61,7 @@ on. A consumer hides the history that it has copied; "banyan links purge" has it
 				return err
 			}
 			return c.PrintDone("revoked "+path.String(), cli.DoneJSON{Mirrored: true, Via: answer.GetVia()})
-		},
+		}),
 	}
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only say what the nodes above would lose")
 	return cmd

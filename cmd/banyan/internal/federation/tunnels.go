@@ -1,6 +1,8 @@
 package federation
 
 import (
+	"context"
+
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/model"
 
@@ -38,16 +40,11 @@ func newTunnelsEnd(c *cli.Invocation) *cobra.Command {
 		Long:    "End a tunnel, and reset its connections. Its user can open another one as long as the grants stay.",
 		Example: "  banyan tunnels end 7k2mqf4xw3ab",
 		Args:    cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
+		RunE: c.Connected(func(ctx context.Context, client *cli.Client, args []string) error {
 			if _, err := client.System(ctx, "end_tunnel", cli.Texts("id", args[0])); err != nil {
 				return explainHiddenSystem(err)
 			}
 			return c.PrintDone("ended tunnel "+cli.Clean(args[0]), cli.DoneJSON{Mirrored: true})
-		},
+		}),
 	}
 }

@@ -1,6 +1,8 @@
 package federation
 
 import (
+	"context"
+
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/model"
 
@@ -24,17 +26,7 @@ Without --yes, the command only says what would be deleted, and exits with 1.`,
 		Example:           "  banyan links purge hq --dry-run\n  banyan links purge hq --yes",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.CompleteChild(cli.LinksPath),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := cli.LinksPath.Child(args[0])
-			if err != nil {
-				return cli.Usagef(cmd, "%v", err)
-			}
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
-
+		RunE: cli.ConnectedFor(c, cli.ParseLink, func(ctx context.Context, client *cli.Client, path model.Path) error {
 			given, outcome := cli.Named{}, "would purge"
 			if yes && !dryRun {
 				given = cli.Named{Texts: cli.Texts("confirm", "true")}
@@ -55,7 +47,7 @@ Without --yes, the command only says what would be deleted, and exits with 1.`,
 				return err
 			}
 			return &model.Error{Kind: model.KindConflict, Op: "purge", Path: path, Detail: "nothing was deleted", Remedy: "add --yes to purge it"}
-		},
+		}),
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "purge it; this cannot be undone")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only say what would be deleted")

@@ -1,6 +1,7 @@
 package workflows
 
 import (
+	"context"
 	"crypto/rand"
 	"strings"
 	"unicode/utf8"
@@ -24,13 +25,7 @@ so that routes page for it.`,
 		Example: `  banyan incidents open "Flooded basement" --alert k3v9 --severity critical
   banyan incidents open "Smell of gas" --at /sites/berlin --procedure gas`,
 		Args: cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
-
+		RunE: c.Connected(func(ctx context.Context, client *cli.Client, args []string) error {
 			if err := checkUTF8(args[0], q.GetNote()); err != nil {
 				return err
 			}
@@ -44,7 +39,7 @@ so that routes page for it.`,
 			default:
 				return c.Printf("opened %s: %s\n", cli.Clean(joinNonEmpty(" at ", in.GetId(), in.GetNode())), cli.Clean(in.GetTitle()))
 			}
-		},
+		}),
 	}
 	cmd.Flags().StringSliceVar(&q.Alerts, "alert", nil, "the `ID` of an open alert; may be repeated")
 	cmd.Flags().StringVar(&q.Severity, "severity", "", "its `SEVERITY`; by default the highest of the alerts, or error")

@@ -59,8 +59,7 @@ var definitionSchema = model.Schema{
 	Kind: KindDefinition, Description: "Defines when to raise an alert. Its open alerts are below it.",
 	Traits: model.Traits{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "its alerts are no longer raised",
-		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed,
-		Summaries: []string{"watched"}, Quoting: []string{"test"}, Alerting: true, Carried: true,
+		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed, Summaries: []string{"watched"}, Quoting: []string{"test"}, Alerting: true, Carried: true,
 	},
 	Form: definitionForm,
 	Settings: slices.Concat([]model.Setting{
@@ -111,8 +110,7 @@ var openSchema = model.Schema{
 	Kind: KindOpen, Description: "An alert that was raised. Use the alerts API or banyan alerts to read it and act on it.",
 	Traits: model.Traits{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing,
-		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
-		Quoting: []string{"state"},
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed, Quoting: []string{"state"},
 	},
 	Settings:  []model.Setting{model.TextOption(lifecycle.SettingState, model.Plain, "Written by the node: the alert's state as JSON.")},
 	Functions: actionFunctions(),

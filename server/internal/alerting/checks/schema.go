@@ -78,8 +78,7 @@ var overrideSchema = model.Schema{
 	Kind: KindOverride, Description: "Changes a check for a row, a device, a folder or the devices with some tags. A setting without a value changes nothing.",
 	Traits: model.Traits{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "its check goes back to its usual limits",
-		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed,
-		Carried: true,
+		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed, Carried: true,
 	},
 	Form: overrideForm,
 	Settings: slices.Concat([]model.Setting{

@@ -25,8 +25,7 @@ var schema = model.Schema{
 	Kind: Kind, Description: "A maintenance window: alerts are still listed, but nobody is notified and no corrective action runs.",
 	Traits: model.Traits{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsSilencing,
-		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed,
-		Carried: true,
+		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed, Carried: true,
 	},
 	Form: form,
 	Settings: slices.Concat([]model.Setting{

@@ -220,8 +220,7 @@ var routeSchema = model.Schema{
 	Kind: KindRoute, Description: "Chooses which alerts of this node and of the nodes below it go to which channels.",
 	Traits: model.Traits{
 		Status: model.ByServiceState, Sends: model.SendsNothing, Stops: stopsNotifications,
-		Tenants: model.Allowed, Displays: model.ShowsState, Undo: model.Allowed,
-		Alerting: true,
+		Tenants: model.Allowed, Displays: model.ShowsState, Undo: model.Allowed, Alerting: true,
 	},
 	Form: routeForm,
 	Settings: slices.Concat([]model.Setting{

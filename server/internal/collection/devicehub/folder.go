@@ -40,8 +40,7 @@ var DevicesSchema = model.Schema{
 	Kind: controller.KindDevices, Description: "The devices of this node, and discovery of new ones.",
 	Traits: model.Traits{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing,
-		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
-		Summaries: []string{"devices", "devices_ok", "devices_silent", "polls"},
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed, Summaries: []string{"devices", "devices_ok", "devices_silent", "polls"},
 	},
 	Variables: []model.Variable{
 		variableDiscoveryState: {Name: "discovery_state", Type: model.TypeString, Description: "State of discovery: idle, running, or how the last one ended (complete, deadline or cancelled)."},

@@ -89,8 +89,7 @@ var ruleSchema = model.Schema{
 	Kind: KindRule, Description: "Correlates this node's events, and reports each finding as a new event.",
 	Traits: model.Traits{
 		Status: model.ByServiceState, Sends: model.SendsNothing, Stops: "its alerts are no longer raised",
-		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
-		Quoting: []string{"behind"}, Alerting: true,
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed, Quoting: []string{"behind"}, Alerting: true,
 	},
 	Form:     ruleForm,
 	Settings: ruleSettings,

@@ -50,8 +50,7 @@ var schema = model.Schema{
 	Kind: kindAssignment, Description: "Keeps a settings file and device profiles applied at the sites below this node.",
 	Traits: model.Traits{
 		Status: model.ByQuality, Sends: model.SendsData, Stops: "it is no longer applied at other sites",
-		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
-		Quoting: []string{"problem"},
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed, Quoting: []string{"problem"},
 	},
 	Form: form,
 	Settings: slices.Concat([]model.Setting{

@@ -34,8 +34,7 @@ var policySchema = model.Schema{
 	Kind: kindPolicy, Description: "How the past values of some variables are recorded. The first policy by name that matches a variable applies.",
 	Traits: model.Traits{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: stopsHistory,
-		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
-		Carried: true,
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed, Carried: true,
 	},
 	Form: policyForm,
 	Settings: []model.Setting{

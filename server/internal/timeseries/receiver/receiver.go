@@ -32,8 +32,7 @@ var schema = model.Schema{
 	Kind: kindReceiver, Description: "Accepts metrics by Prometheus remote write and OTLP from whoever may operate it.",
 	Traits: model.Traits{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "metrics that are sent to it are refused",
-		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
-		Summaries: []string{"detail"}, Pushed: true,
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed, Summaries: []string{"detail"}, Pushed: true,
 	},
 	Form: form,
 	Settings: []model.Setting{

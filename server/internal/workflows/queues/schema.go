@@ -81,8 +81,7 @@ var schema = model.Schema{
 	Kind: Kind, Description: "A durable first-in, first-out queue of text messages.",
 	Traits: model.Traits{
 		Status: model.ByServiceState, Sends: model.SendsData, Stops: "the messages in it are deleted",
-		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
-		Quoting: []string{"detail"},
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed, Quoting: []string{"detail"},
 	},
 	Form: form,
 	Settings: []model.Setting{

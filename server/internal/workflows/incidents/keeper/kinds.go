@@ -63,8 +63,7 @@ var writtenByNode = []model.Setting{
 // recordTraits are those of incidents and their entries, whose raw records may quote any text.
 var recordTraits = model.Traits{
 	Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing,
-	Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
-	Quoting: []string{"record"},
+	Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed, Quoting: []string{"record"},
 }
 
 var incidentSchema = model.Schema{
