@@ -31,7 +31,15 @@ const (
 var schema = &model.Schema{
 	Kind: Kind, Description: "Consumes a queue of an AMQP 0-9-1 broker, such as RabbitMQ.",
 	Traits: model.Traits{Tenants: model.Refused, Summaries: []string{"last_refused_message"}, OptionalParts: true, Pushed: true},
-	Form:   form,
+	Form: model.Form{
+		{Setting: "url", Basic: true, Example: "amqps://broker.example.org"},
+		{Setting: "queue", Basic: true, Example: "readings"},
+		{Setting: "user", Basic: true},
+		{Setting: "password", Basic: true},
+		{Setting: "store_as", Basic: true, Choices: []string{"events", "values"}},
+		{Setting: "profile", Basic: true, Syntax: model.SyntaxProfile, When: "store_as=values"},
+		mapping.FormatControl,
+	},
 	Settings: slices.Concat([]model.Setting{
 		model.TextOption("url", model.DirectsSecrets, "The broker: amqp://HOST:PORT/VHOST, or amqps:// for TLS."),
 		model.TextOption("queue", model.Plain, "The queue to consume."),

@@ -131,7 +131,14 @@ func optional(name string, t model.Type, description string) model.Field {
 var schema = &model.Schema{
 	Kind: Kind, Description: "A building controller that speaks BACnet/IP, or is behind a BACnet router.",
 	Traits: model.Traits{Tenants: model.Refused, Summaries: []string{"warning"}},
-	Form:   form,
+	Form: model.Form{
+		{Setting: "instance", Basic: true, Min: "0", Max: "4194302", Example: "1234"},
+		{Setting: "address", Basic: true, Example: "192.0.2.10"},
+		{Setting: "alarms", Basic: true, Choices: []string{"read", "register", "off"}},
+		{Setting: "objects", Example: "analog-*, binary-output-3"},
+		{Setting: "network_rate", Min: "1", Max: "10000"},
+		command.StrictControl,
+	},
 	Settings: []model.Setting{
 		model.Option("address", model.Connects, model.String(""), "HOST or HOST:PORT of the device or its router. Empty or :PORT searches the node's subnets."),
 		model.EmptyOption("instance", model.Connects, model.TypeInt64, "The device's instance number, 0 to 4194302."),

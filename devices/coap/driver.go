@@ -35,7 +35,14 @@ const (
 var schema = &model.Schema{
 	Kind: Kind, Description: "A CoAP device, over UDP or DTLS.",
 	Traits: model.Traits{Tenants: model.Refused, Summaries: []string{"unreadable"}, OptionalParts: true},
-	Form:   form,
+	Form: model.Form{
+		{Setting: "url", Basic: true, Example: "coap://sensor.example.org"},
+		{Setting: "resources", Basic: true, Example: "/sensors/temp, /battery"},
+		{Setting: "profile", Basic: true, Syntax: model.SyntaxProfile},
+		{Setting: "psk_identity", Basic: true},
+		{Setting: "psk", Basic: true},
+		mapping.FormatControl,
+	},
 	Settings: slices.Concat([]model.Setting{
 		model.TextOption("url", model.DirectsSecrets, "The device: coap://HOST:PORT, or coaps://HOST:PORT for DTLS."),
 		model.Option("resources", model.Plain, model.String(""), "Without a profile: paths like /sensors/temp, separated by commas. Each becomes a context."),

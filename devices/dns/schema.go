@@ -33,7 +33,15 @@ var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A name server, monitored with a DNS query.",
 	Traits:      model.Traits{Tenants: model.Allowed, Testable: true},
-	Form:        form,
+	Form: model.Form{
+		{Setting: "server", Basic: true, Example: "192.0.2.53"},
+		{Setting: "name", Basic: true, Example: "www.example.org"},
+		{Setting: "type", Basic: true, Choices: []string{"A", "AAAA", "MX", "TXT", "NS", "SOA", "PTR", "SRV", "CNAME", "CAA"}},
+		{Setting: "transport", Choices: []string{"udp", "tcp", "tls"}},
+		{Setting: "attempts", Min: "1", Max: "10"},
+		{Setting: "expected_rcode", Choices: []string{"NOERROR", "NODATA", "NXDOMAIN", "REFUSED"}, Open: true},
+		{Setting: "expected_answers", Syntax: model.SyntaxLines},
+	},
 	Settings: slices.Concat([]model.Setting{
 		model.Option("server", model.Connects, model.String(""), "Address or host name of the name server, with an optional port. The default is 53, or 853 for TLS."),
 		model.Option("name", model.Plain, model.String(""), "Name to query. For the type PTR it can be an IP address."),

@@ -50,7 +50,12 @@ var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A collector of NetFlow v5 and v9, IPFIX and sFlow v5 records over UDP.",
 	Traits:      model.Traits{Tenants: model.Refused, Lossy: true},
-	Form:        form,
+	Form: model.Form{
+		{Setting: "listen", Basic: true},
+		{Setting: "window", Min: "1s", Max: "1h"},
+		{Setting: "group_by", Choices: []string{"source", "destination", "protocol", "source_port", "destination_port", "input", "output", "exporter"}, List: true},
+		{Setting: "top", Min: "1", Max: "10000"},
+	},
 	Settings: []model.Setting{
 		model.Option("listen", model.Plain, model.String(":2055"), "UDP address to listen on, for all formats: HOST:PORT, or :PORT for all addresses of this machine."),
 		model.Option("window", model.Plain, model.Duration(time.Minute), "Period over which flow records are summed into events, 1s to 1h."),

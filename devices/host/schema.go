@@ -34,7 +34,9 @@ var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "The machine on which the node runs.",
 	Traits:      model.Traits{Tenants: model.Refused},
-	Form:        form,
+	Form: model.Form{
+		{Setting: "watch_processes", Basic: true, Example: "sshd, postgres"},
+	},
 	Settings: []model.Setting{
 		model.Option("disks", model.Plain, model.Bool(true), "Show a child for each local disk, below disks."),
 		model.Option("interfaces", model.Plain, model.Bool(true), "Show a child for each network interface, below interfaces."),

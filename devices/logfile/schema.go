@@ -62,7 +62,15 @@ var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "Follows text log files, and turns each line into an event.",
 	Traits:      model.Traits{Tenants: model.Refused},
-	Form:        form,
+	Form: model.Form{
+		{Setting: "path", Basic: true, Example: "/var/log/app/*.log"},
+		{Setting: "format", Basic: true, Choices: []string{"auto", "line", "syslog", "apache", "json", "pattern"}},
+		{Setting: "pattern", Basic: true, Syntax: model.SyntaxCode, When: "format=pattern"},
+		{Setting: "multiline", Syntax: model.SyntaxCode},
+		{Setting: "timezone", Syntax: model.SyntaxTimeZone},
+		{Setting: "encoding", Choices: []string{"auto", "utf-8", "utf-16le", "windows-1251", "windows-1252", "shift_jis"}, Open: true},
+		{Setting: "date_order", Choices: []string{"dmy", "mdy", "ymd"}},
+	},
 	Settings: []model.Setting{
 		model.Option("path", model.Plain, model.String(""), "Absolute path of the file. A * in the file name matches up to 100 files.").AtItsNode(),
 		model.Option("format", model.Plain, model.String(formatAuto), "Line format: auto (detects the common formats), line, syslog, apache, json or pattern."),

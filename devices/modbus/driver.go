@@ -88,7 +88,13 @@ var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A Modbus TCP or RTU device, connected directly or through a gateway.",
 	Traits:      model.Traits{Tenants: model.Allowed, Testable: true},
-	Form:        form,
+	Form: model.Form{
+		{Setting: "address", Basic: true, Example: "192.0.2.20"},
+		{Setting: "profile", Basic: true, Syntax: model.SyntaxProfile},
+		{Setting: "unit", Basic: true, Min: "0", Max: "255"},
+		{Setting: "framing", Choices: []string{"tcp", "rtu"}},
+		{Setting: "write_function", Choices: []string{"auto", "single", "multiple"}},
+	},
 	Settings: append([]model.Setting{
 		model.TextOption("address", model.Connects, "HOST or HOST:PORT. The default port is 502."),
 		model.Option("unit", model.Connects, model.Int64(1), "Unit identifier, 0 to 255. It selects a device behind a gateway; most other devices ignore it."),

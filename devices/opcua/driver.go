@@ -47,7 +47,18 @@ const (
 var schema = &model.Schema{
 	Kind: Kind, Description: "An OPC UA server, such as a PLC.",
 	Traits: model.Traits{Tenants: model.Refused},
-	Form:   form,
+	Form: model.Form{
+		{Setting: "url", Basic: true, Example: "opc.tcp://plc.example.org:4840"},
+		{Setting: "security", Basic: true, Choices: []string{"encrypt", "sign", "none"}},
+		{Setting: "server_fingerprint", Basic: true, When: "security=encrypt,sign"},
+		{Setting: "user", Basic: true},
+		{Setting: "password", Basic: true},
+		{Setting: "profile", Basic: true, Syntax: model.SyntaxProfile},
+		{Setting: "max_nodes", Min: "1", Max: "20000"},
+		{Setting: "interval", Min: "10ms", Max: "10s"},
+		{Setting: "security_policy", Choices: []string{"auto", "Aes256_Sha256_RsaPss", "Basic256Sha256", "Aes128_Sha256_RsaOaep"}, Open: true},
+		command.StrictControl,
+	},
 	Settings: []model.Setting{
 		model.TextOption("url", model.DirectsSecrets, "The server, like opc.tcp://plc.example.com:4840."),
 		model.Option("security", model.DirectsSecrets, model.String("encrypt"), "encrypt, sign or none.").WeakenedBy("sign", "none"),

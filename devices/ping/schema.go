@@ -34,7 +34,12 @@ var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A host monitored by ping.",
 	Traits:      model.Traits{Tenants: model.Allowed, Testable: true},
-	Form:        form,
+	Form: model.Form{
+		{Setting: "host", Basic: true, Example: "192.0.2.1"},
+		{Setting: "family", Choices: []string{"any", "ipv4", "ipv6"}},
+		{Setting: "probes", Min: "1", Max: "100"},
+		{Setting: "size", Min: "16", Max: "8972", Unit: "bytes"}, // the most that fits in a 9000-byte jumbo frame
+	},
 	Settings: []model.Setting{
 		model.Option("host", model.Connects, model.String(""), "The host's address or name."),
 		model.Option("family", model.Connects, model.String(familyAny), "Address family to use for a host name: ipv4, ipv6, or any for the resolver's first answer."),

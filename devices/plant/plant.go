@@ -35,7 +35,9 @@ var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "Simulated equipment with plausible values, for demos and for trying out alerts.",
 	Traits:      model.Traits{Tenants: model.Allowed},
-	Form:        form,
+	Form: model.Form{
+		{Setting: "type", Basic: true, Choices: []string{"pump", "meter", "chiller", "door"}},
+	},
 	Settings: []model.Setting{
 		model.Option("type", model.Plain, model.String("pump"), "Type of equipment: pump, meter, chiller or door."),
 		model.Option("seed", model.Plain, model.Int64(1), "Devices with different seeds move differently."),

@@ -53,7 +53,11 @@ var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A Prometheus scrape target.",
 	Traits:      model.Traits{Tenants: model.Allowed, Testable: true},
-	Form:        form,
+	Form: model.Form{
+		{Setting: "url", Basic: true, Example: "http://web1.example.org:9100/metrics"},
+		{Setting: "profile", Basic: true, Syntax: model.SyntaxProfile},
+		{Setting: "metric_relabel_configs", Syntax: model.SyntaxLines},
+	},
 	Settings: slices.Concat([]model.Setting{
 		model.TextOption("url", model.DirectsSecrets, "URL of the metrics, like http://host:9100/metrics."),
 		model.Option("profile", model.Plain, model.String(""), "Device profile, which maps metrics to points. Without one, each series becomes a context."),

@@ -35,7 +35,15 @@ const (
 var schema = &model.Schema{
 	Kind: Kind, Description: "A device or program that sends its values to /v1/push, by HTTP or WebSocket.",
 	Traits: model.Traits{Tenants: model.Refused, Summaries: []string{"last_refused_message"}, OptionalParts: true, Pushed: true},
-	Form:   form,
+	Form: model.Form{
+		{Setting: "profile", Basic: true, Syntax: model.SyntaxProfile},
+		{Setting: "stale_after", Basic: true},
+		{Setting: "offline_after", Basic: true},
+		{Setting: SettingHours, Syntax: model.SyntaxHours},
+		{Setting: SettingTimezone, Syntax: model.SyntaxTimeZone},
+		{Setting: SettingKeyHash, Internal: true},
+		mapping.FormatControl,
+	},
 	Settings: []model.Setting{
 		model.Option(devices.SettingProfile, model.Plain, model.String(""), "The device profile. Without one, each field of a message becomes a variable of the child context values."),
 		model.Option("stale_after", model.Plain, model.Duration(5*time.Minute), "How long a value stays good without being sent again; at least 1s."),

@@ -33,7 +33,13 @@ var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A device that exists in memory only, for tests, demonstrations and benchmarks.",
 	Traits:      model.Traits{Tenants: model.Allowed},
-	Form:        form,
+	Form: model.Form{
+		{Setting: "points", Basic: true, Min: "0", Max: "1000000"},
+		{Setting: "poll_interval", Basic: true},
+		{Setting: "group_size", Min: "1", Max: "1000"},
+		{Setting: "mode", Choices: []string{"counter", "sine", "random"}},
+		{Setting: "fail_ratio", Min: "0", Max: "1"},
+	},
 	Settings: []model.Setting{
 		model.Option("points", model.Plain, model.Int64(0), "Number of simulated points, 0 to 1000000. They are variables of child contexts."),
 		model.Option("group_size", model.Plain, model.Int64(maxGroup), "Number of points per child context, 1 to 1000."),

@@ -25,7 +25,15 @@ var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A receiver of SNMP traps and informs. Each becomes an event.",
 	Traits:      model.Traits{Tenants: model.Refused, Lossy: true},
-	Form:        form,
+	Form: model.Form{
+		{Setting: "listen", Basic: true},
+		{Setting: "communities", Basic: true, Syntax: model.SyntaxLines, Example: "public"},
+		{Setting: "auth_protocol", Choices: []string{"none", "md5", "sha", "sha224", "sha256", "sha384", "sha512"}},
+		{Setting: "priv_protocol", Choices: []string{"none", "des", "aes", "aes192", "aes256", "aes192c", "aes256c"}},
+		{Setting: "users", Syntax: model.SyntaxLines},
+		{Setting: "severity", Choices: model.SeverityNames(), Open: true},
+		{Setting: "encoding", Choices: []string{"auto", "gbk", "shift_jis", "windows-1251"}, Open: true},
+	},
 	Settings: []model.Setting{
 		model.Option("listen", model.Plain, model.String(":162"), "UDP address to listen on: HOST:PORT, or :PORT for all addresses of this machine."),
 		{Name: "communities", Type: model.TypeString, Default: model.String(""), Secret: true, Right: model.RightConfigure,

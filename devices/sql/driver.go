@@ -56,7 +56,15 @@ var (
 var schema = &model.Schema{
 	Kind: Kind, Description: "A PostgreSQL, MySQL or MariaDB server.",
 	Traits: model.Traits{Tenants: model.Allowed, Summaries: []string{"unreadable"}, OptionalParts: true, Testable: true},
-	Form:   form,
+	Form: model.Form{
+		{Setting: "url", Basic: true, Example: "postgres://db.example.org/postgres"},
+		{Setting: "user", Basic: true, Example: "banyan"},
+		{Setting: "password", Basic: true},
+		{Setting: "tls", Basic: true},
+		{Setting: "profile", Syntax: model.SyntaxProfile},
+		{Setting: "queries", Syntax: model.SyntaxLines},
+		{Setting: "max_rows", Min: "1", Max: "10000"},
+	},
 	Settings: slices.Concat([]model.Setting{
 		model.TextOption("url", model.DirectsSecrets, "The server and database: postgres://HOST:PORT/DATABASE, or mysql://HOST:PORT/DATABASE for MySQL and MariaDB."),
 		model.Option("user", model.Connects, model.String(""), "Database user. Give it no more privileges than the queries need."),

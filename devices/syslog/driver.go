@@ -52,7 +52,17 @@ var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A syslog server. Each message becomes an event.",
 	Traits:      model.Traits{Tenants: model.Refused, Lossy: true},
-	Form:        form,
+	Form: model.Form{
+		{Setting: "udp", Basic: true, Example: "0.0.0.0:514"},
+		{Setting: "tcp", Basic: true},
+		{Setting: "tls", Basic: true},
+		{Setting: "certificate", Syntax: model.SyntaxLines},
+		{Setting: "key", Syntax: model.SyntaxLines},
+		{Setting: "client_ca", Syntax: model.SyntaxLines},
+		{Setting: "max_message", Min: "480", Max: "65536", Unit: "bytes"},
+		{Setting: "timezone", Syntax: model.SyntaxTimeZone},
+		{Setting: "encoding", Choices: []string{"auto", "gbk", "shift_jis", "windows-1251"}, Open: true},
+	},
 	Settings: []model.Setting{
 		model.Option("udp", model.Plain, model.String(""), "Address and port for messages over UDP, like 0.0.0.0:514, or [::]:514 for IPv6 as well; empty for none."),
 		model.Option("tcp", model.Plain, model.String(""), "Address and port for messages over TCP, like 0.0.0.0:514; empty for none."),

@@ -38,7 +38,14 @@ var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A TCP port to monitor.",
 	Traits:      model.Traits{Tenants: model.Allowed, Testable: true},
-	Form:        form,
+	Form: model.Form{
+		{Setting: "address", Basic: true, Example: "mail.example.org:25"},
+		{Setting: "tls", Basic: true},
+		{Setting: "starttls", Basic: true, Choices: []string{"smtp", "imap", "pop3", "ftp", "ldap", "postgres"}},
+		{Setting: "wanted", Choices: []string{"open", "closed"}},
+		{Setting: "send", Syntax: model.SyntaxLines},
+		{Setting: "expect_pattern", Syntax: model.SyntaxCode},
+	},
 	Settings: slices.Concat([]model.Setting{
 		model.Option("address", model.Connects, model.String(""), "Host and port to connect to, like 192.0.2.1:25 or mail.example.org:25."),
 		model.Option("wanted", model.Plain, model.String(wantedOpen), "Expected state of the port: open, or closed (connections are refused). Any other result is a failure."),

@@ -60,7 +60,13 @@ var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "A host with a Zabbix agent.",
 	Traits:      model.Traits{Tenants: model.Allowed, Summaries: []string{"problems"}},
-	Form:        form,
+	Form: model.Form{
+		{Setting: "address", Basic: true, Example: "web1.example.org"},
+		{Setting: "profile", Basic: true, Syntax: model.SyntaxProfile, List: true},
+		{Setting: "max_rows", Min: "1", Max: "10000"},
+		{Setting: "allowed_commands", Syntax: model.SyntaxLines},
+		{Setting: "secret_macros", Syntax: model.SyntaxLines},
+	},
 	Settings: slices.Concat([]model.Setting{
 		model.TextOption("address", model.DirectsSecrets, "Host of the agent, with its port if that is not 10050."),
 		model.Option(devices.SettingProfile, model.Plain, model.String(""), "Device profiles, separated by commas, which map item keys to points. Empty, or @system in the list, reads the health of a Linux or Windows host."),

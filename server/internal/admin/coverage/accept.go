@@ -27,7 +27,11 @@ var acceptanceSchema = model.Schema{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsSilencing,
 		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
 	},
-	Form: form,
+	Form: model.Form{
+		{Setting: "paths", Basic: true, Syntax: model.SyntaxPatterns, List: true, Example: "/devices"},
+		{Setting: "aspect", Basic: true, Choices: []string{"watched", "notified", "routes", "settings", "history"}},
+		{Setting: "reason", Basic: true, Example: "It is a test bench."},
+	},
 	Settings: []model.Setting{
 		model.TextOption("paths", model.CoversSubtrees, "Devices, folders, sites or routes, separated by commas. Each includes all below it."),
 		model.TextOption("aspect", model.Plain, "What may be lacking there: watched, notified, routes, settings or history."),

@@ -67,7 +67,14 @@ var tenantSchema = model.Schema{
 		Status: model.ByServiceState, Sends: model.SendsNothing, Stops: "its users and contexts are deleted",
 		Tenants: model.Refused, Displays: model.ShowsAll, Undo: notUndone,
 	},
-	Form: form,
+	Form: model.Form{
+		{Setting: "allow", Basic: true, Example: "10.1.0.0/16"},
+		{Setting: "max_devices", Basic: true},
+		{Setting: "max_users", Basic: true},
+		{Setting: "max_probes", Basic: true},
+		{Setting: "allow_status_page", Basic: true},
+		{Setting: "max_storage", Unit: "bytes"},
+	},
 	Settings: []model.Setting{
 		model.Option(isolation.SettingAllow, model.Plain, model.String(""), "Addresses that its devices and channels may reach, like 10.1.0.0/16, 192.0.2.7:502, public:443. Empty allows none."),
 		model.Option(settingMaxDevices, model.Plain, model.Int64(100), "Maximum number of devices."),

@@ -80,7 +80,14 @@ var overrideSchema = model.Schema{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "its check goes back to its usual limits",
 		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed, Carried: true,
 	},
-	Form: overrideForm,
+	Form: model.Form{
+		{Setting: "check", Basic: true, Syntax: model.SyntaxCheck, Example: "temperature"},
+		{Setting: "target", Basic: true, Syntax: model.SyntaxPath},
+		{Setting: "warning", Basic: true, Example: "60"},
+		{Setting: "critical", Basic: true},
+		{Setting: "enabled", Basic: true},
+		{Setting: "severity", Choices: model.SeverityNames()},
+	},
 	Settings: slices.Concat([]model.Setting{
 		model.TextOption(settingCheck, model.Plain, "The name of the check, such as temperature."),
 		model.EmptyOption(settingTarget, model.Plain, model.TypeRef, "The row, device or folder to which it applies. Without it, all devices of the node."),

@@ -55,7 +55,14 @@ var schema = model.Schema{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "its notifications are no longer sent",
 		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
 	},
-	Form: form,
+	Form: model.Form{
+		{Setting: "users", Basic: true, Kinds: []string{"user"}, Syntax: model.SyntaxName, List: true},
+		{Setting: "shift", Basic: true},
+		{Setting: "start", Basic: true},
+		{Setting: "timezone", Basic: true, Syntax: model.SyntaxTimeZone},
+		{Setting: "hours", Syntax: model.SyntaxHours},
+		{Setting: "overrides", Internal: true},
+	},
 	Settings: []model.Setting{
 		model.Option(settingUsers, model.Plain, model.String(""), "Users of this node in the order of their turns, separated by commas."),
 		model.Option(settingShift, model.Plain, model.Duration(7*day), "How long a turn lasts by the local clock, 1h to 90d."),

@@ -45,7 +45,9 @@ const (
 var EventsSchema = model.Schema{
 	Kind: controller.KindEvents, Description: "An event log.",
 	Traits: model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed},
-	Form:   form,
+	Form: model.Form{
+		{Setting: "max_bytes", Unit: "bytes"},
+	},
 	Settings: []model.Setting{
 		model.Option(SettingKeepFor, model.Retention, model.Duration(30*24*time.Hour), "How long events are stored, at least 1m. With 0, only the size limit applies."),
 		model.Option(settingMaxBytes, model.Retention, model.Int64(0), "Maximum size of the log, at least 8388608 (8 MiB). 0 means a quarter of the disk. The oldest events are deleted first.").In("B"),

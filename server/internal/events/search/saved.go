@@ -28,7 +28,14 @@ const (
 var SearchSchema = model.Schema{
 	Kind: KindSearch, Description: "A saved event search. Anyone who can see it can run it, and gets only the events they may see.",
 	Traits: model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed},
-	Form:   form,
+	Form: model.Form{
+		{Setting: "text", Basic: true},
+		{Setting: "severity", Basic: true, Choices: model.SeverityNames()},
+		{Setting: "path", Basic: true, Syntax: model.SyntaxPath},
+		{Setting: "since", Basic: true},
+		{Setting: "where", Syntax: model.SyntaxCode},
+		{Setting: "log", Choices: []string{"event", "alert"}},
+	},
 	Settings: []model.Setting{
 		model.TextOption(controller.SettingPath, model.HoldsSubtrees, "Only events of contexts at and below this path."),
 		model.TextOption(SettingSeverity, model.Plain, "Minimum severity: debug, info, notice, warning, error or critical."),

@@ -27,7 +27,9 @@ var schema = model.Schema{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "devices can no longer use it",
 		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
 	},
-	Form:     form,
+	Form: model.Form{
+		{Setting: "source", Basic: true, Syntax: model.SyntaxLines},
+	},
 	Settings: []model.Setting{model.TextOption(SettingSource, model.Plain, "The profile's YAML text.")},
 }
 

@@ -24,7 +24,12 @@ const (
 var dashboardSchema = model.Schema{
 	Kind: "dashboard", Description: "A grid of widgets in the console. Each viewer sees the values that their own rights allow.",
 	Traits: model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed},
-	Form:   form,
+	Form: model.Form{
+		{Setting: "description", Basic: true},
+		{Setting: "range", Basic: true, Min: "1m", Max: "366d"},
+		{Setting: "widgets", Syntax: model.SyntaxLines},
+		{Setting: "variables", Syntax: model.SyntaxLines},
+	},
 	Settings: []model.Setting{
 		model.TextOption("description", model.Plain, "What it is for, in a sentence."),
 		model.Option(settingRange, model.Plain, model.Duration(6*time.Hour), "How far back its charts reach when it is opened."),

@@ -35,7 +35,11 @@ var schema = model.Schema{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "the display goes blank",
 		Tenants: model.Refused, Displays: model.ShowsAll, Undo: "an undo publishes nothing",
 	},
-	Form: form,
+	Form: model.Form{
+		{Setting: "paths", Basic: true, Syntax: model.SyntaxPatterns, List: true, Example: "/devices"},
+		{Setting: "playlist", Basic: true, Syntax: model.SyntaxCode},
+		{Setting: "dwell", Min: "2s", Max: "24h"},
+	},
 	Settings: []model.Setting{
 		model.Option(settingPaths, model.CoversSubtrees, model.String(""), "What it may see: paths, each with everything below it, or patterns, separated by commas.").AtItsNode(),
 		model.Option(settingPlaylist, model.HoldsSubtrees, model.String("situation"), "Views and dashboard paths, separated by commas, each with an optional duration: situation 1m, /dashboards/plant."),

@@ -34,7 +34,9 @@ var schema = model.Schema{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "metrics that are sent to it are refused",
 		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed, Summaries: []string{"detail"}, Pushed: true,
 	},
-	Form: form,
+	Form: model.Form{
+		{Setting: "max_series", Min: "1", Max: "1000000"},
+	},
 	Settings: []model.Setting{
 		model.Option("max_series", model.Plain, model.Int64(20_000), "Samples of further series are rejected. Series that have ended do not count."),
 		model.Option("stale_after", model.Plain, model.Duration(5*time.Minute), "How long a sample is valid."),

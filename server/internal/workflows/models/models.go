@@ -38,7 +38,11 @@ var schema = model.Schema{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "its variables are no longer computed",
 		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
 	},
-	Form: form,
+	Form: model.Form{
+		{Setting: "formulas", Basic: true, Syntax: model.SyntaxLines, Example: `power [kW] = sum(values("/devices/*:power"))`},
+		{Setting: "interval", Min: "100ms", Max: "24h"},
+		{Setting: "receiver", Kinds: []string{"metrics-receiver"}},
+	},
 	Settings: slices.Concat([]model.Setting{
 		model.TextOption(settingFormulas, model.HoldsCode, `One variable a line, like power [kW] = sum(values("/devices/*:power")) / 1000. Inputs are read with value, text, values, good and promql.`),
 		model.Option(settingInterval, model.Plain, model.Duration(5*time.Second), "How often it is computed, 100ms to 24h."),

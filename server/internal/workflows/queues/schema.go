@@ -83,7 +83,16 @@ var schema = model.Schema{
 		Status: model.ByServiceState, Sends: model.SendsData, Stops: "the messages in it are deleted",
 		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed, Quoting: []string{"detail"},
 	},
-	Form: form,
+	Form: model.Form{
+		{Setting: "max_attempts", Basic: true},
+		{Setting: "ordered", Basic: true},
+		{Setting: "push_url", Basic: true},
+		{Setting: "reserve_timeout", Min: "100ms", Max: "12h"},
+		{Setting: "dedup_window", Min: "1s", Max: "168h"},
+		{Setting: "max_bytes", Unit: "bytes"},
+		{Setting: "push_headers", Syntax: model.SyntaxLines},
+		{Setting: "push_ca", Syntax: model.SyntaxLines},
+	},
 	Settings: []model.Setting{
 		model.Option(settingReserveTimeout, model.Plain, model.Duration(30*time.Second), "How long a taken message stays reserved before it is delivered again, 100ms to 12h."),
 		model.Option(settingMaxAttempts, model.Plain, model.Int64(10), "After this many failed deliveries a message becomes a dead letter. 0 is unlimited."),
