@@ -72,7 +72,7 @@ func (s *Snapshot) Close() error {
 
 func (s *Snapshot) walk(ctx context.Context, p *comparedTable, visit func(name string, value []byte, opaque bool) error) error {
 	// With ctx, the driver would start a goroutine for each row.
-	rows, err := s.tx.QueryContext(context.WithoutCancel(ctx), p.query)
+	rows, err := s.tx.QueryContext(context.WithoutCancel(ctx), p.query) //nolint:rowserrcheck // ScanAll does
 	if err != nil {
 		return err
 	}
@@ -175,7 +175,7 @@ func (p *comparedTable) describe(raw []byte, opaque bool) string {
 
 // AuditAfter visits the audit rows of the commits after a revision, the oldest first.
 func (s *Snapshot) AuditAfter(ctx context.Context, revision uint64, visit func(Item) error) error {
-	rows, err := s.tx.QueryContext(ctx, "SELECT time, who, trim(operation || ' ' || path || iif(name = '', '', ':' || name) || ' ' || what), outcome "+
+	rows, err := s.tx.QueryContext(ctx, "SELECT time, who, trim(operation || ' ' || path || iif(name = '', '', ':' || name) || ' ' || what), outcome "+ //nolint:rowserrcheck // ScanAll does
 		"FROM audit WHERE revision > ?1 ORDER BY seq", revision)
 	if err != nil {
 		return err

@@ -136,7 +136,7 @@ const (
 
 // eachRow runs a query on a reader and calls scan for each row.
 func (s *Store) eachRow(ctx context.Context, scan func(*sql.Rows) error, query string, arguments ...any) error {
-	rows, err := s.reader.QueryContext(ctx, query, arguments...)
+	rows, err := s.reader.QueryContext(ctx, query, arguments...) //nolint:rowserrcheck // ScanAll does
 	if err != nil {
 		return err
 	}

@@ -157,7 +157,7 @@ func TestFlippedBitsInCompactedSegment(t *testing.T) {
 	needs.Time(t)
 	l, all := mixed(t, 100)
 	var parts []string
-	rows, err := l.segments[0].db.QueryContext(t.Context(), "SELECT data FROM parts WHERE id BETWEEN 32 AND 47 OR id = 0")
+	rows, err := l.segments[0].db.QueryContext(t.Context(), "SELECT data FROM parts WHERE id BETWEEN 32 AND 47 OR id = 0") //nolint:rowserrcheck // ScanAll does
 	if err == nil {
 		err = sqlite.ScanAll(rows, func(rows *sql.Rows) error {
 			parts = append(parts, "")
