@@ -47,6 +47,9 @@ func FuzzArguments(f *testing.F) {
 		if p, err := ParsePath(cmd, []string{text}); err == nil && p.String() != text {
 			t.Errorf("%q was read as %s", text, p)
 		}
+		if p, err := ParseLink(cmd, []string{text}); err == nil && (p.Parent() != LinksPath || p.Base() != text) {
+			t.Errorf("%q names the link %s", text, p)
+		}
 		if url, err := APIURL(text); err == nil && !strings.HasPrefix(url, "https://") {
 			t.Errorf("%q leads to %s", text, url)
 		}

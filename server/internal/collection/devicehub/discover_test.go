@@ -22,6 +22,8 @@ type hanging struct {
 	released <-chan struct{}
 }
 
+func (hanging) Schema() *model.Schema { return &model.Schema{Kind: "hanging"} }
+
 func (d hanging) Discover(context.Context, netip.Addr, devices.Settings) (devices.Found, bool, error) {
 	<-d.released
 	return devices.Found{}, false, nil
