@@ -245,6 +245,13 @@ func TestDamagedMemberIsRebuilt(t *testing.T) {
 		"database":       garble("node.db"),
 		"log":            garble("cluster/raft.db"),
 		"events deleted": func(dir, _ string) error { return os.RemoveAll(filepath.Join(dir, "events")) },
+		"setting": func(dir, _ string) error {
+			db, err := sql.Open("sqlite3", filepath.Join(dir, "node.db"))
+			if err == nil {
+				_, err = db.Exec("UPDATE contexts SET tags = 'a=b'")
+			}
+			return errors.Join(err, db.Close())
+		},
 		"older database": func(dir, earlier string) error {
 			return os.Rename(filepath.Join(earlier, "node.db"), filepath.Join(dir, "node.db"))
 		},

@@ -66,7 +66,10 @@ func (r *replica) startDigest(index uint64) {
 	d.last.Store(&digest{Index: index})
 	d.work.Go(func() {
 		sums, err := snapshot.Digest(ctx)
-		_ = snapshot.Close() // it was only read
+		_ = snapshot.Close()       // it was only read
+		if r.verifySettings(ctx) { // it differs, but is repaired without waiting for an administrator
+			clear(sums)
+		}
 		if damaged := r.checkDatabase(ctx); damaged != nil {
 			r.fail(damaged)
 		} else if err != nil {

@@ -93,6 +93,8 @@ func (g *Group) checkFiles(ctx context.Context) error {
 	} else if err != nil {
 		return asDamage(err)
 	}
+	g.verifySettings(ctx)
+
 	g.adopting.Lock()
 	defer g.adopting.Unlock()
 	missing := g.Roster().clone()

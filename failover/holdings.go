@@ -8,8 +8,8 @@ import (
 	"banyan/store/eventlog"
 )
 
-// A member that has lost event files still has the Raft log, so it votes and may win an election.
-// But if another voter has those events, it transfers the leadership without running the node, and
+// A member that has lost event files or has damaged settings still has the Raft log, so it votes and
+// may win an election. But if another voter has what it lacks, it transfers the leadership without running the node, and
 // is rebuilt.
 
 // noteEventFiles checks the event files and caches the result, so that reports need no disk access.
@@ -27,8 +27,19 @@ func hasLost(logs []eventlog.Holding) bool {
 	return slices.ContainsFunc(logs, func(h eventlog.Holding) bool { return len(h.Lost) > 0 })
 }
 
-// supplies reports whether a member has events that another has lost.
+// verifySettings reports whether some stored settings are damaged, and caches that for reports.
+func (r *replica) verifySettings(ctx context.Context) bool {
+	if damaged, err := r.store.Verify(ctx); err == nil { // other checks find a file that cannot be read
+		r.unsound.Store(len(damaged) > 0)
+	}
+	return r.unsound.Load()
+}
+
+// supplies reports whether a member has events or settings that another has lost.
 func (r *report) supplies(other *report) bool {
+	if other.Unsound && !r.Unsound {
+		return true
+	}
 	for kind := range min(len(r.Events), len(other.Events)) {
 		if r.Events[kind].Supplies(&other.Events[kind]) > 0 {
 			return true
@@ -37,7 +48,7 @@ func (r *report) supplies(other *report) bool {
 	return false
 }
 
-// repairs reports whether a copy of this member's files would give the other one events that it has
+// repairs reports whether a copy of this member's files would give the other one what it has
 // lost, without taking any away.
 func (r *report) repairs(other *report) bool {
 	if r.state() != StateUp || other == nil {
@@ -70,14 +81,14 @@ func (g *Group) betterVoter(ctx context.Context) *Member {
 func (t *Term) yieldIfDamaged(ctx context.Context) bool {
 	to := t.group.betterVoter(ctx)
 	if to != nil {
-		t.group.log.Warn("the leader steps down, because it has lost events that another member has", "successor", to.Name)
+		t.group.log.Warn("the leader steps down, because it has lost events or settings that another member has", "successor", to.Name)
 		t.yield(to)
 	}
 	return to != nil
 }
 
 var errLeaderDamaged = &model.Error{
-	Kind: model.KindConflict, Detail: "the leader has lost events that another member has, so its files are not copied",
+	Kind: model.KindConflict, Detail: "the leader has lost events or settings that another member has, so its files are not copied",
 	Remedy: "run `banyan cluster status`, and transfer the leadership to a member that is up",
 }
 
@@ -102,6 +113,6 @@ func (g *Group) repairEvents(ctx context.Context, leader *Member) {
 	first := slices.IndexFunc(reports, func(r *report) bool { return source.repairs(r) && r.Voter })
 	ownTurn := first >= 0 && status[first].id() == g.id
 	if !servers[g.id] || ownTurn && Tolerance(status) > 0 {
-		g.fail(&damage{model.Errorf(model.KindCorrupt, "some of the member's event files are missing or damaged")})
+		g.fail(&damage{model.Errorf(model.KindCorrupt, "some of the member's event files or settings are missing or damaged")})
 	}
 }

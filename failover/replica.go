@@ -38,6 +38,7 @@ type replica struct {
 	proposedIn atomic.Uint64 // the last term that this member led; only its entries have a tree to update
 
 	diverged   atomic.Pointer[divergence]         // nil unless the member differs from the cluster
+	unsound    atomic.Bool                        // some stored settings failed their checksums when last verified
 	holdings   atomic.Pointer[[]eventlog.Holding] // by model.Log; see noteEventFiles
 	rebuilding atomic.Bool                        // it has set its files aside, and not caught up since
 

@@ -36,7 +36,8 @@ type report struct {
 	Diverged   string             `json:"diverged,omitempty"`  // how it differs from the cluster
 	Unchecked  bool               `json:"unchecked,omitempty"` // see Group.checked
 	Rebuilding bool               `json:"rebuilding,omitempty"`
-	Damaged    bool               `json:"damaged,omitempty"` // it cannot read some of its events
+	Damaged    bool               `json:"damaged,omitempty"` // it cannot read some of its events or settings
+	Unsound    bool               `json:"unsound,omitempty"` // it has damaged settings
 	Events     []eventlog.Holding `json:"events,omitempty"`  // by model.Log
 	Digest     *digest            `json:"digest,omitempty"`
 
@@ -54,7 +55,7 @@ func (g *Group) report() report {
 		Compares: true, Serving: t != nil && t.isServing(), Disk: max(waiting, took), Hung: waiting >= g.cfg.HungAfter,
 		Unchecked: !g.historyChecked.Load(),
 		Resigned:  g.resignations.recent(), Rebuilding: g.rebuilding.Load(), Digest: g.digests.last.Load(),
-		Damaged: hasLost(events), Events: events, Paths: g.paths.report(),
+		Damaged: hasLost(events) || g.unsound.Load(), Unsound: g.unsound.Load(), Events: events, Paths: g.paths.report(),
 	}
 	for id, votes := range g.servers() {
 		if votes {

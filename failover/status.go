@@ -25,7 +25,7 @@ const (
 	StateDiverged   = "diverged"   // it differs from the cluster, and takes no part in it
 	StateDisputed   = "disputed"   // it differs from another member, and no majority says which is right
 	StateRebuilding = "rebuilding" // it copies the leader's files, and does not vote yet
-	StateDamaged    = "damaged"    // it has lost events that another member has; it still votes
+	StateDamaged    = "damaged"    // it has lost events or settings that another member has; it still votes
 )
 
 // States lists all states of members.
@@ -109,7 +109,7 @@ func (s *MemberStatus) stateProblem() (problem, next string) {
 	case s.State == StateDiskHung:
 		return "the disk of member " + s.Name + " hangs", "check that disk and the kernel log; the member catches up when the disk answers"
 	case s.State == StateDamaged:
-		return "member " + s.Name + " has lost event files", "check its disk; if it is not rebuilt by itself, " + rebuild + ", and rebuilds the member with --yes"
+		return "member " + s.Name + " has lost event files, or has damaged settings", "check its disk; if it is not rebuilt by itself, " + rebuild + ", and rebuilds the member with --yes"
 	case s.State == StateRebuilding:
 		return "member " + s.Name + " is being rebuilt", "wait until it has caught up"
 	case !s.Up && !s.Joining && s.leaderless: // replacing it takes a leader

@@ -40,6 +40,7 @@ import (
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/cluster"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/damage"
 	"banyan/server/internal/core/migration"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/runas"
@@ -132,6 +133,7 @@ func (n *Node) allModules() []controller.Module {
 	return []controller.Module{
 		{Name: "folders", Kinds: []controller.Declaration{{Schema: controller.FolderSchema, Kind: controller.Kind{Controller: controller.Folders{}, Movable: true}}}},
 		n.commits.Module(),
+		damage.Module(n.env(), n.router.Decider),
 		n.auth.Module(),
 		displays.Module(n.env(), n.auth),
 		n.authors.Module(),

@@ -46,17 +46,23 @@ func (t *Transaction) create(c *Create) error {
 		}
 		return model.Errorf(model.KindExists, "a context with that name already exists")
 	}
+	sums := checksums{}
+	sums.put(DamagedPath, false, []byte(c.Path.String()))
+	values, err := encodeSettings(schema, c.Settings, &sums)
+	if err != nil {
+		return err
+	}
 	var key int64
 	err = t.query(func(rows *sql.Rows) error { return rows.Scan(&key) },
-		`INSERT INTO contexts (node, ordinal, random, number, path, label, kind, schema, revision_epoch, revision, change)
-		VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, 0) RETURNING key`,
+		`INSERT INTO contexts (node, ordinal, random, number, path, label, kind, schema, revision_epoch, revision, change, checksums, checked)
+		VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, 0, ?11, ?10) RETURNING key`,
 		c.ID.Node[:], int64(c.ID.Epoch.Ordinal), int64(c.ID.Epoch.Random), c.ID.Number, c.Path.String(), c.Label, schema.Kind, c.Schema[:],
-		t.now.Epoch.Ordinal, t.now.Number)
+		t.now.Epoch.Ordinal, t.now.Number, []byte(sums))
 	if err != nil {
 		return err
 	}
 	t.context = max(t.context, c.ID.Number)
-	if err := t.writeSettings(key, schema, c.Settings); err != nil {
+	if err := t.writeSettings(key, c.Settings, values); err != nil {
 		return err
 	}
 	t.recordArrival(key, c.Path)
@@ -75,27 +81,38 @@ func (t *Transaction) set(c *Set) error {
 	if err != nil {
 		return err
 	}
-	if err := t.writeSettings(row.key, schema, c.Settings); err != nil {
+	values, err := encodeSettings(schema, c.Settings, &row.sums) // before any write; see checksBeforeWriting
+	if err != nil {
+		return err
+	}
+	if err := t.writeSettings(row.key, c.Settings, values); err != nil {
+		return err
+	}
+	if err := t.storeChecksums(row); err != nil {
 		return err
 	}
 	t.addOp(op{key: row.key, path: row.path, row: row})
 	return nil
 }
 
-// writeSettings writes nothing unless all settings are valid; see checksBeforeWriting.
-func (t *Transaction) writeSettings(key int64, schema *model.Schema, settings []Setting) (err error) {
-	values := make([][]byte, len(settings))
+// encodeSettings validates settings, returns their stored forms, and enters those in a context's checksums.
+func encodeSettings(schema *model.Schema, settings []Setting, sums *checksums) (values [][]byte, err error) {
+	values = make([][]byte, len(settings))
 	for i := range settings {
 		s := &settings[i]
 		at := schema.SettingIndex(s.Name)
 		if at < 0 {
-			return &model.Error{Kind: model.KindNotFound, Detail: fmt.Sprintf("the kind %s has no setting %s", schema.Kind, s.Name)}
+			return nil, &model.Error{Kind: model.KindNotFound, Detail: fmt.Sprintf("the kind %s has no setting %s", schema.Kind, s.Name)}
 		}
 		if values[i], err = s.encode(&schema.Settings[at]); err != nil {
-			return err
+			return nil, err
 		}
+		sums.put(s.Name, s.Sealed != nil, values[i])
 	}
+	return values, nil
+}
 
+func (t *Transaction) writeSettings(key int64, settings []Setting, values [][]byte) (err error) {
 	for i, encoded := range values {
 		s := &settings[i]
 		if encoded == nil {
@@ -158,6 +175,10 @@ func (t *Transaction) rebind(c *Rebind) error {
 		if err := t.exec("DELETE FROM settings WHERE context = ?1 AND name = ?2", row.key, old.Name); err != nil {
 			return err
 		}
+		row.sums.put(old.Name, false, nil)
+	}
+	if err := t.storeChecksums(row); err != nil {
+		return err
 	}
 	if err := t.exec("UPDATE contexts SET schema = ?1, kind = ?2 WHERE key = ?3", c.Schema[:], after.Kind, row.key); err != nil {
 		return err
@@ -265,6 +286,13 @@ func (t *Transaction) moveOne(row *contextRow, from, to model.Path) error {
 	}
 	err = t.exec("UPDATE contexts SET path = ?1 WHERE key = ?2", path.String(), row.key)
 	if err != nil {
+		return err
+	}
+	// The new path of a descendant is only as sound as its old one.
+	if row.path == from || row.sums.match(DamagedPath, false, []byte(row.path.String())) {
+		row.sums.put(DamagedPath, false, []byte(path.String()))
+	}
+	if err := t.storeChecksums(row); err != nil {
 		return err
 	}
 	t.recordArrival(row.key, path)

@@ -199,8 +199,15 @@ func (c *clockWatch) cutoff(now time.Time, age time.Duration) time.Time {
 
 // Cutoff returns the time before which data is older than age. Everything that deletes by age must
 // use it. With Config.WatchClock, only the time that the node has run counts, so a clock that jumps
-// ahead expires nothing.
-func (s *Store) Cutoff(now time.Time, age time.Duration) time.Time { return s.clock.cutoff(now, age) }
+// ahead expires nothing. Nor does anything expire while a setting is damaged, since that may be the one
+// which keeps it.
+func (s *Store) Cutoff(now time.Time, age time.Duration) time.Time {
+	cutoff := s.clock.cutoff(now, age)
+	if len(s.Damaged()) > 0 && cutoff.Unix() > 0 {
+		return time.Unix(0, 0)
+	}
+	return cutoff
+}
 
 // LastClockJump returns the newest jump since the start, or zero.
 func (s *Store) LastClockJump() ClockJump {

@@ -153,6 +153,11 @@ func (s *Store) describe(ctx context.Context, c *Contents) error {
 		return model.Errorf(model.KindCorrupt, "the database has no node ID")
 	}
 	c.Name, s.cfg.Node = string(name), c.Node
+	checked, err := s.writer.HasColumn("contexts", "checked")
+	if err != nil {
+		return err
+	}
+	s.lacksChecksums = !checked
 	if err := s.loadState(ctx); err != nil {
 		return err
 	}

@@ -81,7 +81,8 @@ func (t *Transaction) assignNumbers(first uint64) error {
 		if o.removed != nil {
 			err = t.writeTombstone(o)
 		} else {
-			err = t.exec("UPDATE contexts SET change = ?1, revision_epoch = ?2, revision = ?3 WHERE key = ?4", o.changeNumber, o.revision.Epoch.Ordinal, o.revision.Number, o.key)
+			err = t.exec("UPDATE contexts SET change = ?1, revision_epoch = ?2, revision = ?3, checked = iif(checked = revision, ?3, checked) WHERE key = ?4",
+				o.changeNumber, o.revision.Epoch.Ordinal, o.revision.Number, o.key)
 		}
 		if err != nil {
 			return err
@@ -140,6 +141,9 @@ func (t *Transaction) treeEffect() (Shown, error) {
 		switch {
 		case o.supersededBy != nil || o.cancelled:
 		case o.removed != nil:
+			if t.knownDamage()[o.removed.id].Path == o.path { // otherwise it was read at its new path
+				t.noteDamage(Damage{ID: o.removed.id})
+			}
 			shown.Removals = append(shown.Removals, tree.Removal{Path: o.path, Version: o.revision, Number: o.changeNumber})
 		default:
 			put, err := t.read(o)
@@ -168,15 +172,24 @@ func (t *Transaction) read(o *op) (tree.Put, error) {
 		return tree.Put{}, err
 	}
 	put := tree.Put{ID: row.id, Path: row.path, Label: row.label, Extra: row.extra, Schema: schema, Version: o.revision, Number: o.changeNumber}
+	check := newChecker(row)
+	var stored settingRow
 	err = t.query(func(rows *sql.Rows) error {
-		var name string
-		var value sql.RawBytes
-		if err := rows.Scan(&name, &value); err != nil {
+		if err := stored.scan(rows); err != nil {
 			return err
 		}
-		return setValue(&put, name, value)
-	}, "SELECT name, value FROM settings WHERE context = ?1 AND sealed = 0", o.key)
-	return put, err
+		return check.load(&put, &stored)
+	}, selectSettings+" WHERE context = ?1", o.key)
+	if err != nil {
+		return put, err
+	}
+
+	d := check.finish(&put)
+	t.noteDamage(d)
+	if d.Settings != nil {
+		t.store.disable(&put, &d)
+	}
+	return put, nil
 }
 
 // setValue stores a setting at its schema index. Secret settings never reach here, since the live

@@ -21,6 +21,7 @@ type Examined struct {
 	Running string // ID of the process that has the directory open, if any
 	Layout  int    // schema version of node.db
 	Newest  int    // newest layout that this version knows; a higher one is from a newer version
+	Damaged []Damage
 }
 
 // SQLiteVersion returns the version of SQLite in this program, with an error if that version can
@@ -61,7 +62,7 @@ func Examine(ctx context.Context, dir string) (Examined, error) {
 		defer lock.Close()
 	}
 	e.Running = running
-	db := sqlite.Authoritative.Open(file, 1, true)
+	db := sqlite.Authoritative.Open(file, 2, true)
 	defer db.Close()
 	if e.Newest, err = sqlite.NewestLayout("node"); err != nil {
 		return e, err
@@ -69,7 +70,15 @@ func Examine(ctx context.Context, dir string) (Examined, error) {
 	if err := db.QueryRowContext(ctx, "PRAGMA user_version").Scan(&e.Layout); err != nil {
 		return e, fmt.Errorf("node.db: %w", err)
 	}
-	return e, expectClean(ctx, db, "PRAGMA quick_check(3)")
+	if err := expectClean(ctx, db, "PRAGMA quick_check(3)"); err != nil || e.Layout != e.Newest {
+		return e, err
+	}
+
+	s, err := readOnly(ctx, db, nil)
+	if err == nil {
+		e.Damaged, err = s.Verify(ctx)
+	}
+	return e, err
 }
 
 // holdIfFree locks the directory so that no node starts during the inspection. If one is running,

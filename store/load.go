@@ -6,6 +6,7 @@ import (
 
 	"banyan/model"
 	wire "banyan/proto"
+	"banyan/store/internal/sqlite"
 	"banyan/store/mirror"
 	"banyan/tree"
 )
@@ -15,59 +16,100 @@ import (
 const countContexts = "SELECT count(*) FROM contexts"
 
 // Own reads all local contexts from disk, in change number order. Start-up reads them first, finds
-// the mounts among them, and passes both to Load.
+// the mounts among them, and passes both to Load. Those with damaged settings are quarantined.
 func (s *Store) Own(ctx context.Context) ([]tree.Put, error) {
-	chains := s.published.Load()
-	var count int
-	if err := s.reader.QueryRowContext(ctx, countContexts).Scan(&count); err != nil {
-		return nil, err
-	}
-	rows, err := s.reader.QueryContext(ctx, "SELECT "+contextColumns+" FROM contexts ORDER BY change, key")
+	puts, damaged, err := s.readOwn(ctx)
 	if err != nil {
 		return nil, err
 	}
-	defer rows.Close()
-	puts := make([]tree.Put, 0, count)
-	at := make(map[int64]int, count)
-	for rows.Next() {
-		var row contextRow
-		if err := row.scan(rows, chains); err != nil {
-			return nil, err
+	for i := 0; i < len(puts) && len(damaged) > 0; i++ {
+		if d, is := damaged[puts[i].ID]; is {
+			s.disable(&puts[i], &d)
 		}
-		schema, err := s.Schema(ctx, row.schema)
-		if err != nil {
-			return nil, err
-		}
-		at[row.key] = len(puts)
-		puts = append(puts, tree.Put{ID: row.id, Path: row.path, Label: row.label, Extra: row.extra, Schema: schema, Version: row.revision, Number: row.change})
 	}
-	if err := rows.Err(); err != nil {
-		return nil, err
-	}
-	return puts, s.ownSettings(ctx, puts, at)
+	s.damaged.Store(&damaged)
+	return puts, nil
 }
 
-func (s *Store) ownSettings(ctx context.Context, puts []tree.Put, at map[int64]int) error {
-	rows, err := s.reader.QueryContext(ctx, "SELECT context, name, value FROM settings WHERE sealed = 0")
+// readOwn reads contexts and settings from one snapshot, in which they fit their checksums.
+func (s *Store) readOwn(ctx context.Context) ([]tree.Put, map[model.ContextID]Damage, error) {
+	s.scanning.Lock()
+	defer s.scanning.Unlock()
+	tx, err := s.reader.BeginTx(context.WithoutCancel(ctx), nil)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer func() { _ = tx.Rollback() }() // it was only read
+
+	var own ownContexts
+	if err := own.readContexts(ctx, s, tx); err != nil {
+		return nil, nil, err
+	}
+	if err := own.readSettings(ctx, tx); err != nil {
+		return nil, nil, err
+	}
+	damaged := map[model.ContextID]Damage{}
+	for i := range own.puts {
+		if d := own.checkers[i].finish(&own.puts[i]); d.Settings != nil {
+			damaged[d.ID] = d
+		}
+	}
+	return own.puts, damaged, nil
+}
+
+// ownContexts are the local contexts while they are read.
+type ownContexts struct {
+	puts     []tree.Put
+	checkers []checker     // one for each put
+	at       map[int64]int // the index of each row's key
+}
+
+func (o *ownContexts) readContexts(ctx context.Context, s *Store, tx *sql.Tx) error {
+	var count int
+	if err := tx.QueryRowContext(ctx, countContexts).Scan(&count); err != nil {
+		return err
+	}
+	o.puts = make([]tree.Put, 0, count)
+	o.checkers = make([]checker, 0, count)
+	o.at = make(map[int64]int, count)
+
+	chains := s.published.Load()
+	rows, err := tx.QueryContext(ctx, "SELECT "+s.columns()+" FROM contexts ORDER BY change, key") //nolint:rowserrcheck // ScanAll does
 	if err != nil {
 		return err
 	}
-	defer rows.Close()
-	for rows.Next() {
-		var key int64
-		var name string
-		var value sql.RawBytes
-		if err := rows.Scan(&key, &name, &value); err != nil {
+	return sqlite.ScanAll(rows, func(rows *sql.Rows) error {
+		var row contextRow
+		if err := row.scan(rows, chains); err != nil {
 			return err
 		}
-		// Skip contexts created since the first query. At start-up there are none.
-		if i, known := at[key]; known {
-			if err := setValue(&puts[i], name, value); err != nil {
-				return err
-			}
+		schema, err := s.Schema(ctx, row.schema)
+		if err != nil {
+			return err
 		}
+		o.at[row.key] = len(o.puts)
+		o.puts = append(o.puts, tree.Put{ID: row.id, Path: row.path, Label: row.label, Extra: row.extra, Schema: schema, Version: row.revision, Number: row.change})
+		o.checkers = append(o.checkers, newChecker(&row))
+		return nil
+	})
+}
+
+func (o *ownContexts) readSettings(ctx context.Context, tx *sql.Tx) error {
+	rows, err := tx.QueryContext(ctx, selectSettings) //nolint:rowserrcheck // ScanAll does
+	if err != nil {
+		return err
 	}
-	return rows.Err()
+	var stored settingRow
+	return sqlite.ScanAll(rows, func(rows *sql.Rows) error {
+		if err := stored.scan(rows); err != nil {
+			return err
+		}
+		i, known := o.at[stored.context]
+		if !known {
+			return nil // the key is damaged, so the setting's context misses it
+		}
+		return o.checkers[i].load(&o.puts[i], &stored)
+	})
 }
 
 // Tree receives what Load reads. *tree.Tree implements it.

@@ -15,28 +15,41 @@ type contextRow struct {
 	path     model.Path
 	label    string
 	extra    string // location and tags, as in tree.Context.Extra
+	tags     string // as stored
+	sums     checksums
 	schema   model.SchemaHash
 	revision model.Revision
 	change   uint64
 }
 
-const contextColumns = "key, node, ordinal, random, number, path, label, schema, revision_epoch, revision, change, latitude, longitude, tags"
+const (
+	layoutColumns  = "key, node, ordinal, random, number, path, label, schema, revision_epoch, revision, change, latitude, longitude, tags"
+	contextColumns = layoutColumns + ", " + validChecksums
+)
+
+// columns is contextColumns for a file that may be a read-only copy from an earlier release.
+func (s *Store) columns() string {
+	if s.lacksChecksums {
+		return layoutColumns + ", NULL"
+	}
+	return contextColumns
+}
 
 // scan reads the columns of contextColumns.
 func (r *contextRow) scan(rows *sql.Rows, chains *chains) error {
 	var node, schema sql.RawBytes
 	var ordinal, random, revisionEpoch int64
-	var path, tags string
+	var path string
 	var latitude, longitude sql.NullFloat64
 	err := rows.Scan(&r.key, &node, &ordinal, &random, &r.id.Number, &path, &r.label, &schema, &revisionEpoch, &r.revision.Number, &r.change,
-		&latitude, &longitude, &tags)
+		&latitude, &longitude, &r.tags, (*[]byte)(&r.sums))
 	if err != nil {
 		return err
 	}
 	if len(node) != len(r.id.Node) || len(schema) != len(r.schema) {
 		return model.Errorf(model.KindCorrupt, "the row of %s is damaged", path)
 	}
-	r.extra = wire.LocationExtra(model.Location{Latitude: latitude.Float64, Longitude: longitude.Float64, Known: latitude.Valid}) + wire.TagsExtra(tags)
+	r.extra = wire.LocationExtra(model.Location{Latitude: latitude.Float64, Longitude: longitude.Float64, Known: latitude.Valid}) + wire.TagsExtra(r.tags)
 	copy(r.id.Node[:], node)
 	copy(r.schema[:], schema)
 	r.id.Epoch = model.Epoch{Ordinal: uint64(ordinal), Random: uint64(random)}

@@ -133,10 +133,10 @@ func (s *Store) seal(id model.ContextID, schema *model.Schema, settings []Settin
 
 // row reads the committed row of a target.
 func (s *Store) row(ctx context.Context, target Target) (*contextRow, error) {
-	query := "SELECT " + contextColumns + " FROM contexts WHERE path = ?1"
+	query := "SELECT " + s.columns() + " FROM contexts WHERE path = ?1"
 	arguments := []any{target.Path.String()}
 	if id := target.ID; !id.IsZero() {
-		query = "SELECT " + contextColumns + " FROM contexts WHERE number = ?1 AND ordinal = ?2 AND random = ?3 AND node = ?4"
+		query = "SELECT " + s.columns() + " FROM contexts WHERE number = ?1 AND ordinal = ?2 AND random = ?3 AND node = ?4"
 		arguments = []any{id.Number, int64(id.Epoch.Ordinal), int64(id.Epoch.Random), id.Node[:]}
 	}
 	rows, err := s.reader.QueryContext(ctx, query, arguments...)
@@ -174,6 +174,9 @@ func (s *Store) Schema(ctx context.Context, hash model.SchemaHash) (*model.Schem
 // Secret decrypts a secret setting for the controller that needs it, or returns no value if it is
 // unset. The result must not be passed on.
 func (s *Store) Secret(ctx context.Context, id model.ContextID, name string) (model.Value, error) {
+	if err := s.CheckSetting(id, name); err != nil {
+		return model.Value{}, err
+	}
 	row, err := s.row(ctx, ByID(id))
 	if err != nil {
 		return model.Value{}, err

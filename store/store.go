@@ -18,6 +18,7 @@ import (
 	"banyan/store/internal/extent"
 	"banyan/store/internal/sqlite"
 	"banyan/store/mirror"
+	"banyan/tree"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -119,6 +120,11 @@ type Store struct {
 	schemasMu sync.Mutex
 	schemas   map[model.SchemaHash]*model.Schema
 
+	lacksChecksums bool       // the file is a read-only copy without their columns
+	scanning       sync.Mutex // held by readOwn, which needs two of the readers' connections
+	damaged        atomic.Pointer[map[model.ContextID]Damage]
+	quarantine     atomic.Pointer[func(*tree.Put, []string)]
+
 	mirrors *mirror.Set
 
 	restores []Restore    // history of restores, as read at start-up
@@ -172,6 +178,9 @@ func (s *Store) open(ctx context.Context) error {
 		return err
 	}
 	if err := s.loadState(ctx); err != nil {
+		return err
+	}
+	if err := s.addChecksums(ctx); err != nil {
 		return err
 	}
 	if s.restores, err = readRestores(ctx, s.writer.Conn); err != nil {

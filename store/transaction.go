@@ -65,6 +65,8 @@ type Transaction struct {
 	revised map[int64]model.Revision
 	// schemas are those that this transaction has found in the file.
 	schemas map[model.SchemaHash]*model.Schema
+	// damaged replaces Store.Damaged, unless it is nil.
+	damaged map[model.ContextID]Damage
 	// auditRows are inserted together, by Commit or before a trim. The first auditWritten of them are
 	// in the file already.
 	auditRows    []AuditRow
@@ -276,6 +278,9 @@ func (t *Transaction) commit(first uint64, show bool) (shown Shown, err error) {
 	s := t.store
 	s.state.counters, s.state.chains = t.counters, t.chains
 	s.publish()
+	if t.damaged != nil {
+		s.damaged.Store(&t.damaged)
+	}
 	t.ended = true
 	s.writing.Unlock()
 	return shown, nil

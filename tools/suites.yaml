@@ -49,6 +49,7 @@ suites:
       - proto
       - internal/rest
       - store
+      - server/internal/core/damage
       - server/internal/core/migration
       - server/internal/core/releases
       - server/internal/timeseries/history/archive

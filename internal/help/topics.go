@@ -268,6 +268,7 @@ var topics = map[string]string{
 	"alert/external":                "reference/notifications#alertmanager",
 	"alert/history-left-out":        "reference/remote-write-and-otlp#series-beyond-a-limit",
 	"alert/history-limited":         "reference/history#storage",
+	"alert/settings-damaged":        "reference/operations#damaged-settings",
 	"alert/history-overwritten":     "reference/history-corrections#correct-a-reading",
 	"alert/history-retention":       "reference/history#disk-budget",
 	"alert/host-disk-full":          "reference/checks#alerts",

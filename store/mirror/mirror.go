@@ -118,6 +118,9 @@ func (m *Mirror) load(s *sqlite.Session) error {
 	m.state = State{}
 	m.change = 0
 	m.horizon = 0
+	if err := s.AddColumns("contexts", checksumColumn); err != nil {
+		return err
+	}
 	var ordinal, random int64
 	err := s.Decode(func(rows *sql.Rows) error {
 		var chain sql.RawBytes

@@ -13,6 +13,7 @@ import (
 
 	"banyan/model"
 	"banyan/store"
+	"banyan/store/internal/sqlite"
 	"banyan/store/mirror"
 	"banyan/tree"
 
@@ -206,6 +207,9 @@ func TestDamagedMirror(t *testing.T) {
 				t.Fatal(err)
 			}
 		},
+		"flipped bit": func(t *testing.T, file string) {
+			alter(t, file, "UPDATE contexts SET settings = (SELECT settings FROM contexts WHERE path = '/devices/d91') WHERE path = '/devices/d81'")
+		},
 		"missing": func(t *testing.T, file string) {
 			if err := os.Remove(file); err != nil {
 				t.Fatal(err)
@@ -242,6 +246,33 @@ func TestDamagedMirror(t *testing.T) {
 				t.Error("the new mirror does not keep what it got")
 			}
 		})
+	}
+}
+
+func alter(t *testing.T, file, statements string) {
+	t.Helper()
+	db := sqlite.Cache.Open(file, 1, false)
+	defer db.Close()
+	if _, err := db.Exec(statements); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestRowsOfAReleaseWithoutChecksumsGetThem(t *testing.T) {
+	for _, write := range []string{"ALTER TABLE contexts DROP COLUMN checksum", "UPDATE contexts SET label = 'new', change = change + 1"} {
+		m := newMirrored(t)
+		m.receive("/a", 1, 1, remoteState(1))
+		m.mirror.Flush()
+		for i, statement := range []string{write, "UPDATE contexts SET label = 'damaged'"} {
+			if err := m.Close(); err != nil {
+				t.Fatal(err)
+			}
+			alter(t, m.mirror.File(), statement)
+			m = openMirrored(t, m.cfg.Dir, m.mount)
+			if _, kept := m.tree.Lookup(model.MustPath("/sites/berlin/a")); kept != (i == 0) {
+				t.Errorf("after %q, the context is kept: %v", statement, kept)
+			}
+		}
 	}
 }
 

@@ -44,8 +44,9 @@ func (m *Mirror) readRows(mount Mount) (*Contents, error) {
 	}
 	m.loaded = 0
 	found := &Contents{Puts: make([]tree.Put, 0, count)}
+	unchecked := map[model.Path]int64{}
 	err := m.session.Decode(func(rows *sql.Rows) error {
-		row, err := m.scanRow(rows)
+		row, err := m.scanRow(rows, unchecked)
 		if err != nil {
 			return err
 		}
@@ -61,8 +62,11 @@ func (m *Mirror) readRows(mount Mount) (*Contents, error) {
 			ID: row.ID, Path: path, Label: row.Label, Schema: row.Schema, Settings: row.Settings, Version: row.Version, Route: row.Route, Extra: row.Extra, Number: row.Change,
 		})
 		return nil
-	}, `SELECT path, origin, number, label, schema, settings, version_ordinal, version_random, version, provider_change, change, route, extra
+	}, `SELECT path, origin, number, label, schema, settings, version_ordinal, version_random, version, provider_change, change, route, extra, checksum
 		FROM contexts ORDER BY change`)
+	if err == nil {
+		err = m.addChecksums(unchecked)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -91,14 +95,14 @@ func (m *Mirror) readRows(mount Mount) (*Contents, error) {
 	return found, err
 }
 
-// scanRow reads one row of the contexts table.
-func (m *Mirror) scanRow(rows *sql.Rows) (*Row, error) {
+// scanRow reads one row of the contexts table. If it has no checksum, it adds one to unchecked.
+func (m *Mirror) scanRow(rows *sql.Rows, unchecked map[model.Path]int64) (*Row, error) {
 	r := &Row{}
 	var path string
-	var origin, versionOrdinal, versionRandom, route int64
+	var origin, versionOrdinal, versionRandom, route, stored int64
 	var schema, settings, extra sql.RawBytes
 	err := rows.Scan(&path, &origin, &r.ID.Number, &r.Label, &schema, &settings, &versionOrdinal, &versionRandom, &r.Version.Number,
-		&r.ProviderChange, &r.Change, &route, &extra)
+		&r.ProviderChange, &r.Change, &route, &extra, &stored)
 	if err != nil {
 		return nil, err
 	}
@@ -116,6 +120,12 @@ func (m *Mirror) scanRow(rows *sql.Rows) (*Row, error) {
 	r.ID.Node, r.ID.Epoch = o.node, o.epoch
 	r.Version.Epoch = model.Epoch{Ordinal: uint64(versionOrdinal), Random: uint64(versionRandom)}
 	r.Route, r.Extra = m.interned.routes[route], string(extra)
+	switch sum := r.checksum(settings); {
+	case sum>>32 != stored>>32:
+		unchecked[r.Path] = sum
+	case sum != stored:
+		return nil, model.Errorf(model.KindCorrupt, "the row of %s fails its checksum", path)
+	}
 	r.Settings, err = decodeSettings(settings, r.Schema)
 	return r, err
 }

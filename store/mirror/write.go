@@ -352,11 +352,11 @@ func (m *Mirror) writeRows(by map[model.Path]Row) error {
 		return err
 	}
 	table := m.session.Bulk(`INSERT INTO contexts
-		(path, origin, number, label, schema, settings, version_ordinal, version_random, version, provider_change, change, route, extra)`, 13,
+		(path, origin, number, label, schema, settings, version_ordinal, version_random, version, provider_change, change, route, extra, checksum)`, 14,
 		`ON CONFLICT (path) DO UPDATE SET
 		origin = excluded.origin, number = excluded.number, label = excluded.label, schema = excluded.schema, settings = excluded.settings,
 		version_ordinal = excluded.version_ordinal, version_random = excluded.version_random, version = excluded.version,
-		provider_change = excluded.provider_change, change = excluded.change, route = excluded.route, extra = excluded.extra`)
+		provider_change = excluded.provider_change, change = excluded.change, route = excluded.route, extra = excluded.extra, checksum = excluded.checksum`)
 	err = table.Write(len(rows), func(i int, to *sqlbatch.Values) error {
 		r := &rows[i]
 		settings, err := encodeSettings(r.Settings)
@@ -367,6 +367,7 @@ func (m *Mirror) writeRows(by map[model.Path]Row) error {
 		to.AddBlob(settings)
 		to.AddInts(int64(r.Version.Epoch.Ordinal), int64(r.Version.Epoch.Random), int64(r.Version.Number), int64(r.ProviderChange), int64(r.Change), r.route)
 		to.AddBlob([]byte(r.Extra))
+		to.AddInts(r.checksum(settings))
 		return err
 	})
 	if err != nil {

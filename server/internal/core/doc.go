@@ -9,6 +9,7 @@
 //   - controller: The contract for modules, kinds and their controllers, and Commits, the only
 //     write path.
 //   - migration: Brings the settings that any release has stored up to date.
+//   - damage: Disables and reports the contexts whose stored settings fail their checksums.
 //   - jsonapi: Sends requests to the JSON APIs of other systems, and says whether a failed one may
 //     have had an effect.
 //   - limitedgzip: Stops decompressing an RPC message at its size limit.

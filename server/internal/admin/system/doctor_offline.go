@@ -13,6 +13,7 @@ import (
 	"banyan/pki"
 	"banyan/server/internal/core/cluster"
 	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/damage"
 	"banyan/store"
 )
 
@@ -31,6 +32,7 @@ func Examine(ctx context.Context, f config.File) []doctor.Finding {
 	if failover.IsMember(f.Data) {
 		repairedByCluster(found[len(found)-1:], "check the disk, and start the member: it is rebuilt from the others if they have a leader")
 	}
+	found = append(found, damage.Findings(examined.Damaged)...)
 	if err == nil {
 		found = append(found, wrongKey(ctx, f.Data)...)
 	}

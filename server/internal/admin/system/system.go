@@ -15,6 +15,7 @@ import (
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/cluster"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/damage"
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/router"
@@ -69,7 +70,7 @@ var NodeSchema = model.Schema{
 		variableAuditHead: {Name: "audit_head", Type: model.TypeString,
 			Description: "Last row of the audit log, as NUMBER:HASH. Save it elsewhere to verify later that the log has not been altered."},
 	}, backups.BackupVariables, []model.Variable{certificateVariable}, cluster.Variables, fleet.SystemVariables, cabling.SystemVariables,
-		history.SystemVariables, writeVariables, upgrades.SystemVariables, memoryVariables, []model.Variable{releases.SystemVariable}),
+		history.SystemVariables, writeVariables, upgrades.SystemVariables, memoryVariables, []model.Variable{releases.SystemVariable, damage.SystemVariable}),
 }
 
 // The variables of a node.

@@ -64,6 +64,7 @@ func (m *Migration) Start(ctx context.Context) error {
 		p := e.planFor(&c, kindOf(&c))
 		changes := m.create(p.additions)
 		schema := m.cfg.Kinds[kindOf(&c)].Schema
+		mayWrite := mayWrite && m.cfg.Store.CheckSetting(c.ID, "") == nil // a damaged setting would pass for an unset one
 		var err error
 		if !mayWrite {
 			m.waiting = m.waiting || len(p.writes) > 0
@@ -245,7 +246,7 @@ func (m *Migration) write(ctx context.Context) error {
 	var changes []store.Change
 	for _, c := range controller.OwnWhere(m.cfg.Tree, m.mayChange) {
 		p := e.planFor(&c, c.Schema.Kind)
-		if writes := p.writesFor(c.Schema); len(writes) > 0 {
+		if writes := p.writesFor(c.Schema); len(writes) > 0 && m.cfg.Store.CheckSetting(c.ID, "") == nil {
 			changes = append(changes, store.Set{Target: controller.Target(&c), Settings: writes, Expected: c.Version, Schema: c.Schema})
 		}
 	}

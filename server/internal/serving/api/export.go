@@ -143,6 +143,9 @@ func (e *exporter) kindOf(c *tree.Context) uint32 {
 
 // addContext adds a context to the current part, and sends the part if it is full.
 func (e *exporter) addContext(c *tree.Context) error {
+	if err := e.api.node.Store.CheckSetting(c.ID, ""); err != nil {
+		return err // the file would have stand-ins for its settings
+	}
 	kind, known := e.api.Router.Kinds[c.Schema.Kind]
 	if known && kind.Whole {
 		e.managers[c.Path] = true

@@ -50,6 +50,9 @@ func (a *API) read(who access.Principal, op string, address model.Address) (mode
 	if err := a.Router.Decide(who, e.Entity(&c, address.Name), model.RightView, false).Err(op, address); err != nil {
 		return model.Reading{}, err
 	}
+	if err := a.node.Store.CheckSetting(c.ID, address.Name); err != nil {
+		return model.Reading{}, err
+	}
 	reading, there := a.node.Tree.Read(address)
 	if !there {
 		return model.Reading{}, access.NotFound(op, address) // it was removed meanwhile

@@ -140,6 +140,10 @@ var Definitions = map[string]map[string]model.Value{
 		"watch": model.String("/system:cluster_diverged"), "when": model.String(`value != ""`), "severity": model.String("critical"),
 		"message": model.String("the members of {node} differ: {value}"), "delay": model.Duration(5 * time.Second),
 	},
+	"settings-damaged": {
+		"watch": model.String("/system:settings_damaged"), "when": model.String(`value != ""`), "severity": model.String("critical"),
+		"message": model.String("stored settings of {node} are damaged: {value}"),
+	},
 	"history-limited": {
 		"watch": model.String("/system:history_limited"), "when": model.String(`value != ""`), "severity": model.String("error"),
 		"message": model.String("the history of {node} is incomplete: {value}"), "delay": model.Duration(30 * time.Second),
@@ -264,7 +268,7 @@ func CauseLead(name string) string {
 // QuotesProblem reports whether a built-in definition watches a text that changes only
 // when the problem does. The message of its alert follows that text.
 func QuotesProblem(name string) bool {
-	return slices.Contains([]string{"cluster-degraded", "cluster-diverged", NodeCloned, memoryLow, outOfMemory, rolloutHeld}, name)
+	return slices.Contains([]string{"cluster-degraded", "cluster-diverged", "settings-damaged", NodeCloned, memoryLow, outOfMemory, rolloutHeld}, name)
 }
 
 // Setting is the setting that holds the name of a built-in definition. Only the node writes it.

@@ -23,6 +23,7 @@ var RaisedWhen = map[string]string{
 		"or its fault tolerance is lost.",
 	"cluster-diverged":    "A cluster member holds other data than the rest.",
 	"history-limited":     "A limit or a disk error keeps variables or samples out of [history](history.md#storage).",
+	"settings-damaged":    "A stored setting [fails its checksum](operations.md#damaged-settings).",
 	"history-overwritten": "A sender [keeps replacing its own readings](history-corrections.md#correct-a-reading) within seconds.",
 	"history-retention":   "The disk budget of history is too small for a policy's retention, or soon will be.",
 	"history-left-out":    "A copy, remote write, sink or metrics receiver leaves out variables. The alert clears 2 minutes after that ends.",
