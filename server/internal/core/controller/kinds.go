@@ -8,6 +8,7 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/proto"
+	"banyan/store"
 	"banyan/tree"
 )
 
@@ -44,6 +45,10 @@ type Proposal struct {
 	Schema   *model.Schema    // of its kind
 	Settings []model.Argument // the settings to change; an empty value restores the default
 	Done     func()           // if set by the controller, called after the commit
+	// Also, if set by the controller, has further changes for the end of the same commit.
+	Also []store.Change
+	// Along means that the context is removed because one above it is.
+	Along bool
 
 	// Tree and Rights are the state to check the proposal against. In a batch they include the
 	// effects of earlier edits, so a controller must use them instead of the live tree.

@@ -52,7 +52,7 @@ func (r *Router) apply(ctx context.Context, who access.Principal, q *Request) (R
 		return Response{Mirrored: true, Warnings: b.warnings()}, nil
 	}
 
-	result, err := r.commitRequest(ctx, who, q, b.changes, nil)
+	result, err := r.commitRequest(ctx, who, q, withAlso(b.also, b.changes...), nil)
 	if err != nil {
 		return Response{}, err
 	}

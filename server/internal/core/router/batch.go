@@ -32,6 +32,7 @@ type batch struct {
 	named        map[model.Path]named
 	schemas      map[model.SchemaHash]bool
 	changes      []store.Change
+	also         []store.Change // see controller.Proposal
 	done         []func()
 	refused      []*model.Error
 	refusedPaths []model.Path // paths of refused edits
@@ -167,8 +168,9 @@ func (b *batch) create(ctx context.Context, request *Request, e *Edit) error {
 	return nil
 }
 
-// deferDone saves a proposal's callback until the batch is committed.
+// deferDone saves a proposal's further changes and its callback until the batch is committed.
 func (b *batch) deferDone(p *controller.Proposal) {
+	b.also = append(b.also, p.Also...)
 	if p.Done != nil {
 		b.done = append(b.done, p.Done)
 	}
@@ -287,6 +289,7 @@ func (b *batch) remove(ctx context.Context, request *Request) error {
 		return err
 	}
 	b.changes = append(b.changes, planned.change)
+	b.also = append(b.also, planned.also...)
 	b.done = append(b.done, planned.done...)
 	b.staged.remove(planned.gone)
 	for i := range planned.gone {

@@ -191,10 +191,10 @@ func (r *Router) checkPlace(path model.Path, manager model.ContextID) error {
 // createOwn commits a new local context. A repeat returns the ID that the original created.
 func (r *Router) createOwn(ctx context.Context, who access.Principal, q *Request, p *controller.Proposal) (Response, error) {
 	id := r.Commits.NewID()
-	result, err := r.commitRequest(ctx, who, q, []store.Change{
+	result, err := r.commitRequest(ctx, who, q, withAlso(p.Also,
 		store.PutSchema{Schema: p.Schema},
 		store.Create{ID: id, Path: q.Path, Label: q.Label, Schema: p.Schema.Hash, Settings: toSettings(p.Settings)},
-	}, []byte(id.String()))
+	), []byte(id.String()))
 	if err != nil {
 		return Response{}, err
 	}

@@ -27,7 +27,7 @@ func (r *Router) remove(ctx context.Context, who access.Principal, q *Request) (
 	if err != nil {
 		return Response{}, err
 	}
-	result, err := r.commitRequest(ctx, who, q, []store.Change{planned.change}, nil)
+	result, err := r.commitRequest(ctx, who, q, withAlso(planned.also, planned.change), nil)
 	if err != nil {
 		return Response{}, err
 	}
@@ -44,6 +44,7 @@ func (r *Router) remove(ctx context.Context, who access.Principal, q *Request) (
 type removal struct {
 	change store.Remove
 	gone   []tree.Context
+	also   []store.Change // see controller.Proposal
 	done   []func()
 }
 
@@ -68,11 +69,13 @@ func (r *Router) proposeRemove(ctx context.Context, who access.Principal, q *Req
 	for i := range below {
 		p := r.proposal(who, controller.OpRemove, below[i].Path)
 		p.At, p.Schema = &below[i], below[i].Schema
+		p.Along = below[i].ID != c.ID
 		if k, known := r.Kinds[below[i].Schema.Kind]; known {
 			if err := k.Controller.Check(ctx, p); err != nil {
 				return nil, err
 			}
 		}
+		planned.also = append(planned.also, p.Also...)
 		if p.Done != nil {
 			planned.done = append(planned.done, p.Done)
 		}

@@ -75,7 +75,7 @@ func (r *Router) SetSetting(ctx context.Context, who access.Principal, q *Reques
 		return Response{}, err
 	}
 	set := store.Set{Target: controller.Target(c), Settings: toSettings(p.Settings), Expected: q.Expected, Schema: c.Schema}
-	result, err := r.commitRequest(ctx, who, q, []store.Change{set}, nil)
+	result, err := r.commitRequest(ctx, who, q, withAlso(p.Also, set), nil)
 	if err != nil {
 		return Response{}, err
 	}
@@ -100,6 +100,20 @@ func (r *Router) proposeSet(ctx context.Context, who access.Principal, c *tree.C
 		}
 	}
 	return p, nil
+}
+
+// withAlso returns the changes of a request, followed by those that its controllers have added. It leaves
+// out what they would create below a tenant that the request removes.
+func withAlso(also []store.Change, changes ...store.Change) []store.Change {
+	isOrphan := func(added store.Change) bool {
+		create, _ := added.(store.Create)
+		tenant, inside := isolation.PlaceOf(create.Path)
+		return inside && slices.ContainsFunc(changes, func(c store.Change) bool {
+			remove, is := c.(store.Remove)
+			return is && remove.Target.Path.Contains(tenant)
+		})
+	}
+	return slices.Concat(changes, slices.DeleteFunc(slices.Clone(also), isOrphan))
 }
 
 func toSettings(arguments []model.Argument) []store.Setting {
