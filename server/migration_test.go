@@ -3,7 +3,6 @@ package server
 import (
 	"errors"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -147,8 +146,8 @@ func TestWindowStartsWhenItIsStored(t *testing.T) {
 	expect("after an upgrade")
 
 	n.set("/maintenance/past", "until", model.Instant(created+model.Time(time.Hour)))
-	if gaps, _ := n.setting("/maintenance/past", "gaps"); !strings.HasPrefix(gaps.Text(), "2020-01-01T00:00:00Z/") {
-		t.Errorf("a window that is used again has the gaps %v", gaps)
+	if since, _ := n.setting("/maintenance/past", "since"); since.Time() < began {
+		t.Errorf("a window that is used again counts since %v", since)
 	}
 
 	earlier := began - model.Time(time.Hour)

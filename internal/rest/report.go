@@ -92,6 +92,7 @@ type reportQuery struct {
 	Target      string `query:"target" doc:"availability: the percentage to reach."`
 	Up          string `query:"up" doc:"availability, with variables: a CEL condition on value that holds while it is up."`
 	Maintenance string `query:"maintenance" doc:"availability: patterns of maintenance windows whose time is left out, like /maintenance/**."`
+	SiteWindows string `query:"site_maintenance" doc:"availability: false matches those patterns only in this node's tree, and not also at each node below and in each tenant's home."`
 	Outages     string `query:"outages" doc:"availability: true adds a table of the outages, and the time that each device was up."`
 	Rollover    string `query:"rollover" doc:"consumption: the reading at which the counters wrap to 0."`
 	MeterType   string `query:"meter_type" doc:"consumption, for meters that no meter-type context declares: auto (the default), rising, daily, session, net, interval-end, interval-start or power."`

@@ -30,7 +30,10 @@
   const name = newName();
   let length = $state<number | 'planned' | 'weekly'>(2 * HOUR);
   let weekly = $state<Weekly>({ days: [], at: '02:00', hours: 2 });
-  let from = $state(toLocalInput(clock.read()));
+  /** A start that is left as it is means now, however long the dialog has been open. */
+  const opened = toLocalInput(clock.read());
+  let from = $state(opened);
+  const excuses = $derived(from !== opened && fromLocalInput(from) < clock.now);
   let until = $state(toLocalInput(clock.read() + 2 * HOUR));
   let comment = $state('');
   let outcomes = $state.raw<Outcome[]>();
@@ -48,14 +51,11 @@
       return [{ ...weekly, timezone: zone.name }, 'every week'];
     }
     const now = clock.read();
-    const times =
-      length === 'planned'
-        ? { from: fromLocalInput(from), until: fromLocalInput(until, true) }
-        : { until: now + length };
-    if (!(times.until > Math.max(now, times.from ?? 0)))
-      throw new Error('The end must lie after the start, and in the future');
-    const begins = times.from && times.from > now ? `from ${exact(times.from)} ` : '';
-    return [times, `${begins}until ${exact(times.until)}`];
+    if (length !== 'planned') return [{ until: now + length }, `until ${exact(now + length)}`];
+    const [start, end] = [from === opened ? undefined : fromLocalInput(from), fromLocalInput(until, true)];
+    if (!(end > (start ?? now))) throw new Error('The end must lie after the start');
+    if (excuses && !comment.trim()) throw new Error('Give a reason for excusing past time');
+    return [{ from: start, until: end }, `${start ? `from ${exact(start)} ` : ''}until ${exact(end)}`];
   }
 
   async function submit() {
@@ -121,7 +121,10 @@
           <span>Until</span><input class="input" type="datetime-local" required bind:value={until} />
         </label>
       </div>
-      <p class="hint">In the time zone {zone.name}.</p>
+      <p class="hint">
+        In the time zone {zone.name}.
+        {#if excuses}This excuses past time. Availability reports will show that you did, when and why.{/if}
+      </p>
     {/if}
     <label class="field"><span>Reason</span><input class="input" placeholder="Optional" bind:value={comment} /></label>
     <Loaded from={sites}>

@@ -124,7 +124,7 @@ async function createAt(target: Target, name: string, label: string, comment: st
   if (target.obstacle) return { state: 'refused' as const, detail: target.obstacle };
   const path = join(target.root, 'maintenance', name);
   const settings = { paths: target.paths.join(', '), comment, ...settingsOf(times) };
-  const until = 'until' in times ? times.until : Infinity;
+  const until = 'until' in times && times.until > clock.read() ? times.until : Infinity;
   const remote = Boolean(target.site?.via?.length);
   const query = { until: remote ? iso(Math.min(until, clock.read() + MAX_QUEUED)) : undefined };
   const done = await api('POST', '/contexts', { body: { path, kind: 'maintenance', label, settings }, query });

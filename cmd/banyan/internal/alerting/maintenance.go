@@ -40,7 +40,7 @@ it. During a window, alerts stay listed, but nobody is notified and no correctiv
 		},
 	}
 	c.Sortable(cmd)
-	cmd.AddCommand(newMaintenanceStart(c), newMaintenanceEnd(c))
+	cmd.AddCommand(newMaintenanceStart(c), newMaintenanceEnd(c), newMaintenanceExcuse(c))
 	return cmd
 }
 

@@ -47,44 +47,55 @@ only if every node has it.`,
 			if length <= 0 || time.Until(until) <= 0 {
 				return cli.Usagef(cmd, "give --for, like --for 2h, so that the window ends in the future")
 			}
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
-			targets, err := windowTargets(ctx, client, cmd, args)
-			if err != nil {
-				return err
-			}
-			var random [3]byte
-			_, _ = rand.Read(random[:]) // it never fails
-			name := fmt.Sprintf("%s-%x", time.Now().UTC().Format("20060102-150405"), random)
-			o := &windowOutcomes{Invocation: c}
-			label := []rune(path.Base(args[0]))
-			if len(args) > 1 {
-				label = []rune(fmt.Sprint(len(args), " items"))
-			}
-			if len(targets) > 1 {
-				client.BeginBatch()
-			}
-			for _, t := range targets {
-				q := &apiv1.CreateRequest{
-					Id:   client.NextID(),
-					Path: path.Join(t.root, "maintenance", name), Kind: "maintenance", Label: string(label[:min(len(label), 60)]),
-					Texts: cli.Texts("paths", strings.Join(t.paths, ", "), "from", from, "until", model.TimeOf(until).String(), "comment", comment),
-				}
-				if len(t.via) > 0 {
-					q.Until = min(max(time.Until(until), time.Second), maxQueued).String()
-				}
-				createWindow(cmd.Context(), client, q, t.via, o) // --timeout applies to each request
-			}
-			return o.result()
+			return createWindows(c, cmd, args, from, until, comment)
 		},
 	}
 	cmd.Flags().DurationVar(&length, "for", 0, "how long the window lasts")
 	cmd.Flags().StringVar(&from, "from", "", "when it starts, as an RFC 3339 `TIME` (default now)")
 	cmd.Flags().StringVar(&comment, "comment", "", "what the window is for")
 	return cmd
+}
+
+// createWindows creates a window with the same name on each node that the paths in args concern.
+func createWindows(c *cli.Invocation, cmd *cobra.Command, args []string, from string, until time.Time, comment string) error {
+	ctx, client, stop, err := c.Connect(cmd.Context())
+	if err != nil {
+		return err
+	}
+	defer stop()
+	targets, err := windowTargets(ctx, client, cmd, args)
+	if err != nil {
+		return err
+	}
+
+	var random [3]byte
+	_, _ = rand.Read(random[:]) // it never fails
+	name := fmt.Sprintf("%s-%x", time.Now().UTC().Format("20060102-150405"), random)
+	label := []rune(path.Base(args[0]))
+	if len(args) > 1 {
+		label = []rune(fmt.Sprint(len(args), " items"))
+	}
+	wait := maxQueued
+	if left := time.Until(until); left > 0 {
+		wait = min(max(left, time.Second), maxQueued)
+	}
+
+	o := &windowOutcomes{Invocation: c}
+	if len(targets) > 1 {
+		client.BeginBatch()
+	}
+	for _, t := range targets {
+		q := &apiv1.CreateRequest{
+			Id:   client.NextID(),
+			Path: path.Join(t.root, "maintenance", name), Kind: "maintenance", Label: string(label[:min(len(label), 60)]),
+			Texts: cli.Texts("paths", strings.Join(t.paths, ", "), "from", from, "until", model.TimeOf(until).String(), "comment", comment),
+		}
+		if len(t.via) > 0 {
+			q.Until = wait.String()
+		}
+		createWindow(cmd.Context(), client, q, t.via, o) // --timeout applies to each request
+	}
+	return o.result()
 }
 
 func createWindow(ctx context.Context, client *cli.Client, q *apiv1.CreateRequest, via []string, o *windowOutcomes) {

@@ -8,6 +8,7 @@ import (
 
 	"banyan/internal/backoff"
 	"banyan/model"
+	"banyan/server/internal/alerting/maintenance"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/references"
 	"banyan/server/internal/core/router"
@@ -49,6 +50,7 @@ func (s *Service) finish(ctx context.Context, m *siteMove) bool {
 	}
 
 	left := runas.SavedOver(s.cfg.Tree, m.To, s.cfg.ID, m.Site)
+	left = slices.DeleteFunc(left, func(c tree.Context) bool { return maintenance.Origin(c.Path, c.SettingNamed) != c.Path }) // records cannot be saved
 	isOutdated := len(m.status.about) > 0 && !slices.ContainsFunc(left, func(c tree.Context) bool { return c.ID == m.status.about[0].ID })
 	if isOutdated || !time.Now().Before(m.retry) {
 		m.status = s.resaveAll(ctx, m, left)

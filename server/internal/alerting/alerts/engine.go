@@ -33,12 +33,13 @@ type engine struct {
 	hasCause     func(model.Path) bool // asks the index whether a root cause covers a path
 	drills       *drill.Keeper
 	openWindows  atomic.Pointer[maintenance.Set]
-	write        chan struct{}  // capacity 1: there is something to commit
-	reschedule   chan struct{}  // capacity 1: a timer was added from outside the evaluation loop
-	actionDue    chan struct{}  // capacity 1: a corrective action is due
-	start        uint64         // the position in the ring of samples when the alerts were loaded
-	commitHealth commitHealth   // has its own lock
-	blind        *blind.Monitor // guarded by mu
+	allWindows   atomic.Pointer[maintenance.Set] // with the ended ones and the records
+	write        chan struct{}                   // capacity 1: there is something to commit
+	reschedule   chan struct{}                   // capacity 1: a timer was added from outside the evaluation loop
+	actionDue    chan struct{}                   // capacity 1: a corrective action is due
+	start        uint64                          // the position in the ring of samples when the alerts were loaded
+	commitHealth commitHealth                    // has its own lock
+	blind        *blind.Monitor                  // guarded by mu
 
 	mu       sync.Mutex // guards everything below
 	now      model.Time
@@ -129,6 +130,7 @@ type instance struct {
 	labels         map[string]string       // of that result
 	inputs         int                     // number of good variables that fed the series when it crossed the limit
 	sample         *series.Sample          // that result
+	lastCount      float64                 // the lowest value of its series since that last rose
 	sources        []model.Path            // of that result, if it is about no single context
 	ended          series.Names            // the inputs that were not good when it went over the limit
 	began          model.Time              // when that was; zero after a restart

@@ -2,6 +2,7 @@ package alerts
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"banyan/model"
@@ -38,6 +39,8 @@ func (e *engine) endOfWindow(path model.Path) model.Time {
 
 // updateWindows finds the windows that are in effect, and applies them to the own alerts.
 func (e *engine) updateWindows(rightsChanged bool) {
+	all := maintenance.Set(slices.Collect(maps.Values(e.windows)))
+	e.allWindows.Store(&all)
 	open := *e.findWindows(e.now)
 	e.publishWindows(open)
 	switch {
@@ -120,14 +123,15 @@ func (e *engine) windowsAt(at model.Time) *maintenance.Set {
 	if e.windowsApplied && at == e.now {
 		return e.openWindows.Load()
 	}
-	return e.findWindows(at)
+	all := maintenance.Set(slices.Collect(maps.Values(e.windows)))
+	return all.HeldAt(e.Tree, e.decider, at)
 }
 
 // findWindows computes the windows in effect at a time whose authors still have access, by path.
 func (e *engine) findWindows(at model.Time) *maintenance.Set {
 	var open maintenance.Set
 	for _, w := range e.windows {
-		if w.Open(at) && w.AuthorPresent(e.Tree, e.decider) {
+		if w.InEffect(at) && w.AuthorPresent(e.Tree, e.decider) {
 			open = append(open, w)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/alerting/alerts/series"
 )
 
 // A momentary alert only remembers an event, such as a reboot, and ends by itself. If that event
@@ -60,6 +61,25 @@ func (e *engine) timeOfEvent(in *instance) model.Time {
 		return in.Timer.Since
 	}
 	return known
+}
+
+// countJitter is the factor by which a query's count may rise without an event, as PromQL extrapolates.
+const countJitter = 1.02
+
+// followCount updates when the event of an alert on a query last happened, if that query counts events.
+// Without new ones, the count neither rises nor outlasts the query's range.
+func (e *engine) followCount(in *instance, rule *series.Rule, count float64) {
+	rose := in.lastCount != 0 && count > in.lastCount*countJitter // it is 0 after a restart
+	if rose || in.lastCount == 0 || count < in.lastCount {
+		in.lastCount = count
+	}
+
+	switch known := in.Record.Happened; {
+	case rule.Counts == 0:
+		e.setHappened(in, 0)
+	case known == 0, rose, !e.within(known, rule.Counts+rule.Every):
+		e.setHappened(in, e.now)
+	}
 }
 
 // setHappened notes the time of an active alert's latest event, and the window that covered it then.

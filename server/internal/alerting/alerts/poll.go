@@ -278,6 +278,9 @@ func (e *engine) judgeSeries(in *instance, p *poll, o *series.Outcome, s *series
 	}
 
 	e.observe(in, verdict, reason)
+	if in.Active() && verdict == lifecycle.Raise {
+		e.followCount(in, p.spec.rule, s.Value)
+	}
 	switch {
 	case !in.Active(), verdict == lifecycle.Clear:
 	case verdict == lifecycle.Unknown:

@@ -87,8 +87,12 @@ func New(cfg Config) *Service {
 	s.engine.appearances = newAppearances(&s.Config.Env)
 	s.engine.drills = drill.New(cfg.Env)
 	s.engine.openWindows.Store(new(maintenance.Set))
+	s.engine.allWindows.Store(new(maintenance.Set))
 	s.index = index.New(index.Config{
 		Env: cfg.Env, Router: cfg.Router, Windows: func() index.Windows { return s.engine.openWindows.Load() },
+		WindowsAt: func(at model.Time) index.Windows {
+			return s.engine.allWindows.Load().HeldAt(cfg.Tree, cfg.Router.Decider(), at)
+		},
 	})
 	s.server = &server{endpoint.Server{Env: cfg.Env, Router: cfg.Router, Index: s.index, API: cfg.API, Explainer: cfg.Explainer}}
 	return s

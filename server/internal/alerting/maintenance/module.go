@@ -1,10 +1,11 @@
 // Package maintenance defines maintenance windows: their settings, who may create them, and what they
-// cover. It does not change alerts: package alerts asks it which window covers each of them.
+// cover, with records of when they were in effect. It does not change alerts: package alerts asks it which window covers each of them.
 package maintenance
 
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"banyan/access"
@@ -41,9 +42,9 @@ func Module(cfg Config) controller.Module {
 	s := &windows{cfg: cfg}
 	s.authors = runas.NewMonitor(cfg.Env, func(kind string) bool { return kind == Kind }, s.authorProblem)
 	kind := controller.Kind{
-		Controller: s, Implied: runas.Implied, Folder: cfg.Folder,
+		Controller: s, Implied: implied, Folder: cfg.Folder,
 		Supplies: map[string]controller.Supplier{
-			"from": s.start, "timezone": controller.NodeZone("at"), schedule.SettingEndedEarly: controller.ByOthers, schedule.SettingGaps: controller.ByOthers,
+			"from": s.start, "timezone": controller.NodeZone("at"), schedule.SettingEndedEarly: controller.ByOthers,
 		},
 	}
 	return controller.Module{
@@ -51,7 +52,7 @@ func Module(cfg Config) controller.Module {
 		Kinds:   []controller.Declaration{{Schema: schema, Kind: kind}},
 		Observe: s.authors.Observe,
 		Checks:  s.findings,
-		Tasks:   []controller.Task{{Name: "authors of maintenance windows", Run: s.authors.Run}},
+		Tasks:   []controller.Task{{Name: "authors of maintenance windows", Run: s.authors.Run}, {Name: "reach of maintenance windows", Run: s.followReach}},
 	}
 }
 
@@ -77,31 +78,22 @@ func (s *windows) followEnd(p *controller.Proposal) {
 	}
 }
 
-// noteGap records the time for which a window was over, if the proposal lets it go on.
-func (s *windows) noteGap(p *controller.Proposal) {
-	_, given := p.Given(schedule.SettingGaps)
-	if p.At == nil || given || !s.cfg.Releases.CanStore(Kind, schedule.SettingGaps) {
-		return
-	}
-	before, err := schedule.New(p.At.SettingNamed)
-	if err != nil {
-		return // it was never in effect
-	}
-	if gaps := before.GapsAfter(p.After("until").Time(), model.TimeOf(s.cfg.Now())); !gaps.IsNone() {
-		p.Settings = append(p.Settings, model.Argument{Name: schedule.SettingGaps, Value: gaps})
-	}
-}
-
-// Check refuses a window that has no clear schedule, and records its author.
+// Check refuses a window that has no clear schedule, and records its author and its past.
 func (s *windows) Check(_ context.Context, p *controller.Proposal) error {
-	if p.Op == controller.OpRemove {
-		return nil
+	switch {
+	case p.At != nil && isRecord(p.At):
+		return s.checkRecord(p)
+	case p.Op == controller.OpRemove:
+		return s.recordRemoved(p)
 	}
+
+	p.Settings = slices.DeleteFunc(p.Settings, func(a model.Argument) bool { // a copy of another window has them
+		return isWritten(a.Name) && (a.Name != schedule.SettingSince || p.At != nil)
+	})
 	if err := cmp.Or(s.cfg.CheckPlace(p), runas.RefuseGiven(p)); err != nil {
 		return err
 	}
 	s.followEnd(p)
-	s.noteGap(p)
 	w, err := Parse(p.Path, p.After)
 	if err != nil {
 		return err
@@ -112,9 +104,11 @@ func (s *windows) Check(_ context.Context, p *controller.Proposal) error {
 
 	// A user who only ends one occurrence does not become the author, whose rights apply to all
 	// later ones.
-	endsThisTime := len(p.Settings) == 1 && p.Settings[0].Name == schedule.SettingEndedEarly
-	if p.Op != controller.OpCreate && endsThisTime {
-		return nil
+	endsThisTime := p.At != nil && len(p.Settings) == 1 && p.Settings[0].Name == schedule.SettingEndedEarly
+	if !endsThisTime {
+		if err := runas.Sign(p); err != nil {
+			return err
+		}
 	}
-	return runas.Sign(p)
+	return s.recordChanged(p)
 }

@@ -13,7 +13,12 @@ import (
 // Kind is the kind of a window's context.
 const Kind = access.KindMaintenance
 
-const settingEnabled = "enabled"
+const (
+	settingEnabled  = "enabled"
+	settingReach    = "reach"
+	settingRecordOf = "record_of"
+	settingExcused  = "excused"
+)
 
 // The variables of a window that the alert engine publishes.
 const (
@@ -31,7 +36,7 @@ var schema = model.Schema{
 	Settings: slices.Concat([]model.Setting{
 		model.Option(settingEnabled, model.Plain, model.Bool(true), "False switches the window off."),
 		model.TextOption("paths", model.HoldsPathList|model.CoversSubtrees, "Patterns separated by commas. The window covers matching contexts and definitions, and everything below them."),
-		model.EmptyOption("from", model.Plain, model.TypeTime, "Not before this time. Without it, the time at which the window is stored."),
+		model.EmptyOption("from", model.Plain, model.TypeTime, "Not before this time. Without it, the time at which the window is stored. An earlier time excuses the past, which reports show."),
 		model.EmptyOption("until", model.Plain, model.TypeTime, "Not after this time. A one-off window needs it."),
 		model.TextOption("at", model.Plain, "Makes the window recur: the time of day when it starts, like 02:00."),
 		model.Option("duration", model.Plain, model.Duration(0), "How long a recurring window lasts, at most 168h."),
@@ -40,7 +45,10 @@ var schema = model.Schema{
 		model.TextOption("comment", model.Plain, "What the window is for."),
 	}, runas.Settings, []model.Setting{
 		model.TextOption(schedule.SettingEndedEarly, model.Plain, "The times at which single occurrences of a recurring window were ended, separated by commas."),
-		model.TextOption(schedule.SettingGaps, model.Plain, "Written by the node: the periods in which the window was over, before it got a later end. Reports do not count them."),
+		model.EmptyOption(schedule.SettingSince, model.Plain, model.TypeTime, "Written by the node: reports count these settings from this time. Records have the time before it."),
+		model.TextOption(settingReach, model.Plain, "Written by the node: whether the author may operate all, part or none of what the window names."),
+		model.TextOption(settingRecordOf, model.Plain, "Written by the node: in a record of past maintenance, the name of its window."),
+		model.EmptyOption(settingExcused, model.Plain, model.TypeTime, "Written by the node: in a record of time that was excused afterwards, when that was done."),
 	}),
 	Variables: []model.Variable{
 		runas.Variable,
@@ -58,5 +66,8 @@ var form = model.Form{
 	{Setting: "days", Choices: calendar.DayChoices, Open: true, List: true},
 	{Setting: "timezone", Syntax: model.SyntaxTimeZone},
 	{Setting: "ended_early", Internal: true},
-	{Setting: "gaps", Internal: true},
+	{Setting: schedule.SettingSince, Internal: true},
+	{Setting: settingReach, Internal: true},
+	{Setting: settingRecordOf, Internal: true},
+	{Setting: settingExcused, Internal: true},
 }

@@ -18,14 +18,19 @@ import (
 type Window struct {
 	*schedule.Schedule
 	Path model.Path
+	// Origin is the window of which this one is a record, or else Path.
+	Origin model.Path
+	// Excused is when a record's time was excused afterwards, or zero if it was really in effect.
+	Excused model.Time
 
+	reach    string
 	author   *runas.Author // nil if the node itself is the author
 	patterns []model.Pattern
 }
 
 // Parse reads the window at a path from its settings.
 func Parse(path model.Path, get func(string) model.Value) (w *Window, err error) {
-	w = &Window{Path: path}
+	w = &Window{Path: path, Origin: Origin(path, get), Excused: get(settingExcused).Time(), reach: get(settingReach).Text()}
 	if w.patterns, err = controller.ParsePatterns("paths", get("paths").Text()); err != nil {
 		return nil, err
 	}
@@ -41,6 +46,9 @@ func Parse(path model.Path, get func(string) model.Value) (w *Window, err error)
 	return w, err
 }
 
+// InEffect reports whether the window is open now. A record never is.
+func (w *Window) InEffect(now model.Time) bool { return w.Origin == w.Path && w.Open(now) }
+
 // Covers reports whether the window covers a context. As with alerts, it covers only what its
 // author may operate.
 func (w *Window) Covers(d *access.Decider, c *tree.Context) bool {
@@ -49,7 +57,7 @@ func (w *Window) Covers(d *access.Decider, c *tree.Context) bool {
 
 // AuthorPresent reports whether the window still has an author. An author who no longer sees a part
 // of what it covers keeps the rest.
-func (w *Window) AuthorPresent(t *tree.Tree, d *access.Decider) bool {
+func (w *Window) AuthorPresent(t controller.View, d *access.Decider) bool {
 	return w.author == nil || w.author.Present(t, d, w.Path, Kind) || w.author.Present(t, d, w.Path, controller.KindFolder)
 }
 
@@ -73,7 +81,7 @@ func (w *Window) selects(path model.Path) bool {
 func Find(t *tree.Tree, d *access.Decider, who access.Principal, path model.Path, at model.Time) (model.Path, bool) {
 	for _, c := range controller.OwnWhere(t, func(c *tree.Context) bool { return c.Schema.Kind == Kind }) {
 		w, err := Parse(c.Path, c.SettingNamed)
-		if err != nil || !w.Open(at) {
+		if err != nil || !w.InEffect(at) {
 			continue
 		}
 		if controller.Sees(d, who, &c) && !(&Set{w}).Covering(d, path, path, nil).IsRoot() {
@@ -85,6 +93,18 @@ func Find(t *tree.Tree, d *access.Decider, who access.Principal, path model.Path
 
 // Set holds the windows that are in effect.
 type Set []*Window
+
+// HeldAt returns those of the windows and records that were really in effect at a past time, by path.
+func (s *Set) HeldAt(t *tree.Tree, d *access.Decider, at model.Time) *Set {
+	var held Set
+	for _, w := range *s {
+		if w.Excused == 0 && w.Held(at) && w.AuthorPresent(t, d) {
+			held = append(held, w)
+		}
+	}
+	slices.SortFunc(held, func(a, b *Window) int { return a.Path.Compare(b.Path) })
+	return &held
+}
 
 // Covering returns the first window that covers an alert, or the root path. at is the alert's
 // context. related lists the subtrees for which the alert is the root cause, and the device that is

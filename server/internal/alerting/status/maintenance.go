@@ -9,6 +9,7 @@ import (
 	"banyan/server/internal/alerting/maintenance"
 	"banyan/server/internal/alerting/maintenance/schedule"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/runas"
 	"banyan/tree"
 )
 
@@ -43,6 +44,8 @@ func (v *view) openWindows() (open []window) {
 			if w.own, err = maintenance.Parse(c.Path, c.SettingNamed); err != nil {
 				continue
 			}
+		} else if problem, _ := v.cfg.Tree.Read(model.Address{Path: path, Name: runas.Variable.Name}); problem.Sample.Value.Text() != "" {
+			continue // its owner says that it does not work
 		}
 		open = append(open, w)
 	}

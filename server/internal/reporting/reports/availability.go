@@ -35,14 +35,14 @@ func (r *run) availability(ctx context.Context) error {
 		return err
 	}
 
-	windows, err := r.windows()
+	windows, err := r.windows(all)
 	if err != nil {
 		return err
 	}
-	uptimes := make([]observer, len(all))
+	uptimes, excused := make([]observer, len(all)), make([]time.Duration, len(all))
 	err = inParallel(ctx, len(all), func(ctx context.Context, i int) error {
 		uptimes[i] = observer{Uptime: tally.Uptime{Period: r.period, Keep: r.outagesEach(len(all))}, series: all[i], condition: r.condition}
-		uptimes[i].Exclude(spansOf(windows, &all[i].Context))
+		excused[i] = r.exclude(windows, &uptimes[i])
 		return r.observe(ctx, &uptimes[i])
 	})
 	if err != nil {
@@ -59,6 +59,10 @@ func (r *run) availability(ctx context.Context) error {
 		r.listOutages(uptimes)
 	}
 	t.Columns = append(t.Columns, textColumn("from"), textColumn("until"))
+	anyExcused := slices.ContainsFunc(excused, func(d time.Duration) bool { return d > 0 })
+	if anyExcused {
+		t.Columns = append(t.Columns, numberColumn("excused", ""))
+	}
 	var up, down, unknown float64 // in seconds: the nanoseconds of many devices overflow
 	var gaps, estimated, skipped []string
 	verdicts := map[string]int64{}
@@ -79,7 +83,11 @@ func (r *run) availability(ctx context.Context) error {
 		if r.outages {
 			cells = append(cells, u.Spent(tally.Up))
 		}
-		t.Add(verdict == "missed" || verdict == "unknown" || u.estimated, append(cells, u.lifetimeCells()...)...)
+		cells = append(cells, u.lifetimeCells()...)
+		if anyExcused {
+			cells = append(cells, excused[i])
+		}
+		t.Add(verdict == "missed" || verdict == "unknown" || u.estimated, cells...)
 		t.Rows[i].Inexact = u.estimated
 		if u.estimated {
 			estimated = append(estimated, name)
@@ -121,9 +129,7 @@ func (r *run) availability(ctx context.Context) error {
 	if slices.ContainsFunc(uptimes, func(u observer) bool { return u.Spent(tally.Absent) > 0 }) {
 		r.doc.Notes = append(r.doc.Notes, "A device counts only from its first recorded state, and until it was removed.")
 	}
-	if len(windows) > 0 {
-		r.doc.Notes = append(r.doc.Notes, "The time in maintenance windows, as they are defined now, is left out too.")
-	}
+	r.listWindows(windows)
 	return nil
 }
 

@@ -33,6 +33,7 @@ const (
 	settingTarget      = "target"
 	settingUp          = "up"
 	settingMaintenance = "maintenance"
+	settingSiteWindows = "site_maintenance"
 	settingRollover    = "rollover"
 	settingOutages     = "outages"
 	settingReadings    = "readings"
@@ -105,7 +106,8 @@ var schemas = map[string]model.Schema{
 		model.TextOption(settingVariables, model.Plain, "The variables to judge, separated by commas. Empty is the state of each device."),
 		model.TextOption(settingUp, model.Plain, "With variables: a CEL condition on value that holds while it is up, like value < 8."),
 		model.Option(settingOutages, model.Plain, model.Bool(false), "Whether each outage is listed too, and the time that each device was up."),
-		model.TextOption(settingMaintenance, model.Plain, "Patterns of this node's maintenance windows whose time is left out, like /maintenance/**. Empty is none.")),
+		model.TextOption(settingMaintenance, model.Plain, "Patterns of maintenance windows whose time is left out, like /maintenance/**. Empty is none."),
+		model.Option(settingSiteWindows, model.Plain, model.Bool(true), "Whether those patterns also apply at each node below and in each tenant's home, as well as in this node's tree.")),
 	"alerts": schema(kindAlerts, "How many alerts were raised, by what, and how soon they were acknowledged.", alertsForm, paths, period("7d"), step),
 	"consumption": schema(kindConsumption, "What counters such as energy meters counted in each hour, day, week or month.", consumptionForm, paths,
 		model.TextOption(settingVariables, model.Plain, "The counters, separated by commas; * stands for any text."), period("this-month"), step,

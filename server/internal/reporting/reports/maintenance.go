@@ -1,79 +1,171 @@
 package reports
 
 import (
+	"errors"
 	"slices"
+	"time"
 
 	"banyan/model"
 	"banyan/server/internal/alerting/maintenance"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/runas"
 	"banyan/server/internal/reporting/reports/document"
 	"banyan/server/internal/reporting/reports/tally"
 	"banyan/tree"
 )
 
-// maxSpans bounds the occurrences of all windows in a report. Each device can have them all.
-const maxSpans = 20_000
+// Limits of the occurrences of windows in a report: of one node, whose devices can each have them all, and
+// of all nodes together.
+const maxSpansEach, maxSpans = 20_000, 1_000_000
 
-// window is a maintenance window with its occurrences in the report's period.
+// window is a maintenance window, or a record of one, with its occurrences in the report's period.
 type window struct {
-	spans  []tally.Period
-	covers func(*tree.Context) bool
+	*maintenance.Window
+	context tree.Context
+	home    model.Path
+	spans   []tally.Period
 }
 
-// windows returns the maintenance windows that the report names and its user may read.
-func (r *run) windows() (all []window, err error) {
+// selectsWindow reports whether the setting maintenance names a window: by its path here, at its own node
+// or in its tenant's home.
+func (r *run) selectsWindow(c *tree.Context, root, home model.Path) bool {
+	origin := maintenance.Origin(c.Path, c.SettingNamed)
+	bases := []model.Path{model.Root}
+	if r.siteMaintenance {
+		bases = append(bases, root, home)
+	}
+	return slices.ContainsFunc(bases, func(base model.Path) bool {
+		path, _ := base.Below(origin)
+		return slices.ContainsFunc(r.maintenance, func(p model.Pattern) bool { return p.Matches(path) })
+	})
+}
+
+// selectedWindows returns the windows of all tiers that the report names and its user may read, and apart
+// from them those of which only their own node knows what they have covered.
+func (r *run) selectedWindows() (known, unclear []window) {
+	for _, path := range slices.SortedFunc(slices.Values(r.cfg.Subjects.Windows()), model.Path.Compare) {
+		c, there := r.cfg.Tree.Lookup(path)
+		subject := r.cfg.Subjects.Of(path)
+		if !there || subject == nil {
+			continue
+		}
+		home := maintenance.Home(subject.Root, path)
+		if !r.selectsWindow(&c, subject.Root, home) || !controller.Sees(r.authorizer, r.who, &c) || !r.mayRead(&c, settingPaths) {
+			continue
+		}
+
+		switch parsed, err := maintenance.ParsePast(&c, subject); {
+		case errors.Is(err, maintenance.ErrOnlyOwnerKnows):
+			unclear = append(unclear, window{Window: parsed, context: c, home: home})
+		case err != nil:
+			r.doc.Warn("The maintenance window %s is not valid, and is not left out.", path)
+		case parsed != nil:
+			known = append(known, window{Window: parsed, context: c, home: home})
+		}
+	}
+	return known, unclear
+}
+
+// windows returns the selected windows that were in effect during the period for some of the series.
+func (r *run) windows(all []*series) ([]window, error) {
 	if len(r.maintenance) == 0 {
 		return nil, nil
 	}
-	var found []tree.Context
-	var remote []string
-	descend := func(at model.Path) bool {
-		return slices.ContainsFunc(r.maintenance, func(p model.Pattern) bool { return p.MayMatchBelow(at) })
-	}
-
-	r.cfg.Tree.Walk(model.Root, descend, func(c *tree.Context) bool {
-		switch {
-		case c.Schema.Kind != maintenance.Kind || !slices.ContainsFunc(r.maintenance, func(p model.Pattern) bool { return p.Matches(c.Path) }):
-		case !controller.Sees(r.authorizer, r.who, c) || !r.mayRead(c, settingPaths):
-		case controller.Own(c):
-			found = append(found, *c)
-		default:
-			remote = append(remote, c.Path.String())
-		}
-		return true
-	})
-	if len(remote) > 0 {
-		r.doc.Warn("Maintenance windows of other nodes are not left out: %s.", document.Some(remote))
-	} else if len(found) == 0 {
+	known, unclear := r.selectedWindows()
+	if len(known)+len(unclear) == 0 {
 		r.doc.Warn("No maintenance window matches the setting %s, so no time is left out.", settingMaintenance)
 	}
-
-	total := 0
-	for i := range found {
-		parsed, err := maintenance.Parse(found[i].Path, found[i].SettingNamed)
-		if err != nil {
-			r.doc.Warn("The maintenance window %s is not valid, and is not left out.", found[i].Path)
-			continue
+	concernsReport := func(w *window) bool {
+		for range w.Spans(r.period.From, r.period.Until) {
+			return slices.ContainsFunc(all, func(s *series) bool { return r.covered(w, s) })
 		}
-		w := window{covers: func(c *tree.Context) bool { return parsed.Covers(r.authorizer, c) }}
-		for start, end := range parsed.Spans(r.period.From, r.period.Until) {
+		return false
+	}
+	known = slices.DeleteFunc(known, func(w window) bool { return !concernsReport(&w) })
+
+	var uncounted []string
+	for _, w := range unclear {
+		hasTwin := slices.ContainsFunc(known, func(other window) bool { return other.Origin.Base() == w.Origin.Base() }) // of another tier
+		if !hasTwin && concernsReport(&w) {
+			uncounted = append(uncounted, w.Path.String())
+		}
+	}
+	if len(uncounted) > 0 {
+		r.doc.Warn("Only their own nodes know what these maintenance windows have covered, so they are not left out: %s.", document.Some(uncounted))
+	}
+
+	total, each := 0, map[model.Path]int{}
+	for i := range known {
+		w := &known[i]
+		for start, end := range w.Spans(r.period.From, r.period.Until) {
 			total++
-			if total > maxSpans {
-				return nil, model.Errorf(model.KindExhausted, "the maintenance windows occur more than %d times: select fewer, or a shorter period", maxSpans)
+			each[w.home]++
+			if total > maxSpans || each[w.home] > maxSpansEach {
+				return nil, model.Errorf(model.KindExhausted, "the maintenance windows occur more than %d times at one node, or %d in all: select fewer, or a shorter period", maxSpansEach, maxSpans)
 			}
 			w.spans = append(w.spans, tally.Period{From: start, Until: end})
 		}
-		all = append(all, w)
 	}
-	return all, nil
+	return known, nil
 }
 
-// spansOf returns the times when a context was in maintenance.
-func spansOf(windows []window, c *tree.Context) (spans []tally.Period) {
-	for _, w := range windows {
-		if w.covers(c) {
-			spans = append(spans, w.spans...)
+func (r *run) covered(w *window, s *series) bool {
+	return w.home.Contains(s.Path) && w.Covers(r.authorizer, &s.Context)
+}
+
+// exclude leaves out the times when a series was in maintenance. It returns how much of that counts only
+// because it was excused afterwards.
+func (r *run) exclude(windows []window, u *observer) (excused time.Duration) {
+	var all, inEffect []tally.Period
+	for i := range windows {
+		if w := &windows[i]; r.covered(w, u.series) {
+			all = append(all, w.spans...)
+			if w.Excused == 0 {
+				inEffect = append(inEffect, w.spans...)
+			}
 		}
 	}
-	return spans
+	u.Exclude(all)
+	return u.Excluded() - r.lengthOf(inEffect)
+}
+
+// lengthOf returns how much of the period some parts of it cover, which may overlap. It reuses the slice.
+func (r *run) lengthOf(parts []tally.Period) time.Duration {
+	u := tally.Uptime{Period: r.period}
+	u.Exclude(parts)
+	return u.Excluded()
+}
+
+// listWindows adds the table that says whose windows were left out, and notes the time that was excused.
+func (r *run) listWindows(windows []window) {
+	if len(windows) == 0 {
+		return
+	}
+	t := r.addTable("Maintenance", textColumn("window"), textColumn("node"), textColumn("author"), numberColumn("maintenance", ""), textColumn("excused at"), textColumn("comment"))
+	var nodes, excuses []string
+	for i := range windows {
+		w := &windows[i]
+		text := func(setting string) string {
+			if !r.mayRead(&w.context, setting) {
+				return ""
+			}
+			r.addSource(w.Path, maintenance.Kind, setting, model.EntrySetting)
+			return w.context.SettingNamed(setting).Text()
+		}
+
+		var excused any
+		if w.Excused != 0 {
+			excused = w.Excused.Std().In(r.at.Location())
+			excuses = append(excuses, w.Path.String())
+		}
+		node := r.cfg.History.Owner(&w.context).Name
+		nodes = append(nodes, node)
+		t.Add(w.Excused != 0, w.Path.String(), node, text(runas.SettingAuthor), r.lengthOf(w.spans), excused, text("comment"))
+	}
+
+	slices.Sort(nodes)
+	r.doc.Notes = append(r.doc.Notes, "The time in the maintenance windows of these nodes is left out too: "+document.Some(slices.Compact(nodes))+".")
+	if len(excuses) > 0 {
+		r.doc.Notes = append(r.doc.Notes, "Some of that time was excused afterwards: "+document.Some(excuses)+".")
+	}
 }

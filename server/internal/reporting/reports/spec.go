@@ -49,6 +49,7 @@ type spec struct {
 	declared         tally.Declaration // of the meters that no context declares
 	query            string
 	maintenance      []model.Pattern
+	siteMaintenance  bool
 }
 
 // withSettingInText moves the name of the invalid setting into an error's text, for an error that is
@@ -75,7 +76,7 @@ func parseSpec(kind string, get settings, now time.Time) (*spec, error) {
 	s := &spec{
 		kind: kind, at: now.Truncate(time.Millisecond).In(zone), limit: get(settingLimit).Int64(), query: get(settingQuery).Text(),
 		target: get(settingTarget).Float64(), rollover: get(settingRollover).Float64(), readings: get(settingReadings).Bool(), logo: get(settingLogo).Text(),
-		outages: get(settingOutages).Bool(),
+		outages: get(settingOutages).Bool(), siteMaintenance: get(settingSiteWindows).Bool(),
 	}
 
 	if err := s.parseLists(get); err != nil {

@@ -80,6 +80,9 @@ func (x *Index) derive(s *alertEntry, now model.Time) *Alert {
 	return a
 }
 
+// lateEvent is the age beyond which an event that arrives has happened during an outage of the link.
+const lateEvent = 5 * time.Minute
+
 // ownWindowOf returns the local maintenance window that covers a mounted alert. A momentary alert
 // stays in the window in which its event happened.
 func (x *Index) ownWindowOf(s *alertEntry) model.Path {
@@ -89,7 +92,12 @@ func (x *Index) ownWindowOf(s *alertEntry) model.Path {
 	}
 
 	if s.event.happened != s.Happened {
-		s.event = momentaryEvent{s.Happened, window}
+		s.event = momentaryEvent{happened: s.Happened, window: window}
+		s.event.isLate = s.Happened < model.TimeOf(x.Started) || x.Now().Sub(s.Happened.Std()) > lateEvent
+	}
+	if s.event.isLate && s.event.window.IsRoot() && s.event.searched != x.inputs.windows {
+		s.event.searched = x.inputs.windows
+		s.event.window = x.WindowsAt(s.Happened).Covering(x.inputs.decider, s.context, s.Path, s.Related())
 	}
 	return cmp.Or(window, s.event.window)
 }

@@ -54,6 +54,8 @@ type Config struct {
 	// Windows returns this node's maintenance windows that are in effect. Results compare equal
 	// until the windows change.
 	Windows func() Windows
+	// WindowsAt returns those that were in effect at a past time.
+	WindowsAt func(model.Time) Windows
 }
 
 // Windows is a set of maintenance windows.
@@ -99,6 +101,8 @@ type alertEntry struct {
 type momentaryEvent struct {
 	happened model.Time
 	window   model.Path
+	isLate   bool    // this node has not seen it happen, so its time decides
+	searched Windows // those in effect when the past was last searched for its window
 }
 
 // Run keeps the index current until ctx ends.

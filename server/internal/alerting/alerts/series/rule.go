@@ -58,12 +58,18 @@ type Rule struct {
 	season      time.Duration
 	tolerance   float64
 	when, clear *condition.OnValue
+
+	// Counts is the range within which the query counts events, or 0 if it does something else.
+	Counts time.Duration
 }
 
 // NewRule checks the settings, except for the syntax of the query. when and clears may be nil.
 func NewRule(get func(string) model.Value, when, clears *condition.OnValue) (*Rule, error) {
 	alerting, err := NewAlerting(get)
-	r := &Rule{get(SettingQuery).Text(), get(settingEvery).Duration(), get(SettingGroup).Text(), alerting, get(SettingBaseline).Duration(), get(settingTolerance).Float64(), when, clears}
+	r := &Rule{get(SettingQuery).Text(), get(settingEvery).Duration(), get(SettingGroup).Text(), alerting, get(SettingBaseline).Duration(), get(settingTolerance).Float64(), when, clears, 0}
+	if r.season == 0 && when == nil {
+		r.Counts = countingRange(r.Query)
+	}
 	switch {
 	case err != nil:
 		return nil, err

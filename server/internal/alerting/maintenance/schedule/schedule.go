@@ -18,27 +18,27 @@ const maxLength = 7 * 24 * time.Hour
 // SettingEndedEarly lists times. An occurrence of a recurring window that includes one of them ends then.
 const SettingEndedEarly = "ended_early"
 
+// SettingSince is the time from which a window has had its present settings. They say nothing about the
+// time before it.
+const SettingSince = "since"
+
 // Schedule is the times of a one-off or recurring window. It is immutable.
 type Schedule struct {
 	enabled     bool
 	from, until model.Time
+	since       model.Time
 
 	length       time.Duration // zero for a one-off window
 	hour, minute int
 	days         schedule.Days
 	zone         *time.Location
 	endedEarly   []time.Time // in order
-
-	gaps []gap // in order
 }
 
 // New validates the settings of a window that concern time.
 func New(get func(string) model.Value) (*Schedule, error) {
 	s := &Schedule{enabled: get("enabled").Bool(), from: get("from").Time(), until: get("until").Time(), length: get("duration").Duration()}
-	var err error
-	if s.gaps, err = parseGaps(get(SettingGaps).Text()); err != nil {
-		return nil, invalid.In(SettingGaps, err)
-	}
+	s.since = get(SettingSince).Time()
 	switch at := get("at").Text(); {
 	case s.until != 0 && s.until <= s.from:
 		return nil, invalid.Setting("until", "", "the window ends before it starts")
@@ -89,29 +89,28 @@ func (s *Schedule) endOf(start time.Time) time.Time {
 	return end
 }
 
-// Open reports whether the window is in effect at a time.
+// Open reports whether the window is in effect now. It ignores SettingSince, so that a change does not
+// interrupt the window for a caller that read the clock just before it.
 func (s *Schedule) Open(now model.Time) bool {
-	for range s.Spans(now.Std(), now.Std().Add(time.Nanosecond)) {
+	for range s.planned(now.Std(), now.Std().Add(time.Nanosecond)) {
 		return true
 	}
 	return false
 }
 
+// Held reports whether the window was in effect at a past time.
+func (s *Schedule) Held(at model.Time) bool { return at >= s.since && s.Open(at) }
+
 // Spans yields the start and the end of each time that the window is in effect, cut to a period, in
 // the order of their starts. They overlap if the window is longer than the time to its next start.
 func (s *Schedule) Spans(from, until time.Time) iter.Seq2[time.Time, time.Time] {
-	return func(yield func(start, end time.Time) bool) {
-		for from, until := range s.outsideGaps(from, until) {
-			for start, end := range s.planned(from, until) {
-				if !yield(start, end) {
-					return
-				}
-			}
-		}
+	if s.since != 0 {
+		from = later(from, s.since.Std())
 	}
+	return s.planned(from, until)
 }
 
-// planned is Spans without regard to gaps.
+// planned is Spans without regard to SettingSince.
 func (s *Schedule) planned(from, until time.Time) iter.Seq2[time.Time, time.Time] {
 	if s.from != 0 {
 		from = later(from, s.from.Std())
@@ -175,7 +174,7 @@ func later(a, b time.Time) time.Time { return slices.MaxFunc([]time.Time{a, b}, 
 // End returns when a window that is in effect ends, looking a year ahead.
 func (s *Schedule) End(now model.Time) model.Time {
 	end := now.Std()
-	for from, until := range s.Spans(end, end.AddDate(1, 0, 0)) {
+	for from, until := range s.planned(end, end.AddDate(1, 0, 0)) {
 		if from.After(end) {
 			break
 		}
@@ -187,7 +186,7 @@ func (s *Schedule) End(now model.Time) model.Time {
 // NextStart returns when a window that is not in effect next begins, or zero if it never will.
 func (s *Schedule) NextStart(now model.Time) model.Time {
 	from := max(now, s.from).Std()
-	for start := range s.Spans(from, from.Add(2*maxLength)) {
+	for start := range s.planned(from, from.Add(2*maxLength)) {
 		return model.TimeOf(start)
 	}
 	return 0
