@@ -35,7 +35,7 @@ func (s *Service) Call(ctx context.Context, at *tree.Context, function string, a
 	given := controller.ArgumentsOf(arguments)
 	switch function {
 	case functionSchedule:
-		return s.schedule(r, given)
+		return s.schedule(ctx, at.Path, r, given)
 	case functionAddOverride:
 		return s.addOverride(ctx, at, r.Zone, given, by)
 	case functionRemoveOverride:
@@ -75,22 +75,36 @@ func (s *Service) periodOf(given controller.Arguments, zone *time.Location, defa
 
 func instant(at time.Time) model.Value { return model.Instant(model.TimeOf(at)) }
 
-func (s *Service) schedule(r *rota.Rota, given controller.Arguments) ([]model.Argument, error) {
+func (s *Service) schedule(ctx context.Context, path model.Path, r *rota.Rota, given controller.Arguments) ([]model.Argument, error) {
 	from, until, err := s.periodOf(given, r.Zone, lookahead)
 	if err != nil {
 		return nil, err
 	}
-	shifts := r.Shifts(from, until)
+	past, err := s.pastOf(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+	shifts := past.Shifts(r, from, until)
 	if len(shifts) > maxShifts {
 		return nil, invalid.Setting("until", "ask for a shorter period", "the period has %d shifts, at most %d can be listed", len(shifts), maxShifts)
 	}
 
 	table := &model.Table{Columns: shiftColumns}
-	for _, shift := range shifts {
+	add := func(shift rota.Shift, problem string) {
 		table.Rows = append(table.Rows, []model.Value{
 			instant(shift.From), instant(shift.Until), model.String(shift.User),
-			model.String(shift.Layer), model.String(shift.Override), model.String(s.problemOf(shift.User)),
+			model.String(shift.Layer), model.String(shift.Override), model.String(problem),
 		})
+	}
+	if known := past.Known(); from.Before(known) {
+		add(rota.Shift{From: from, Until: slices.MinFunc([]time.Time{known, until}, time.Time.Compare)}, "the shifts of this time are not recorded")
+	}
+	for _, shift := range shifts {
+		if isOver := !shift.Until.After(s.cfg.Now()); isOver && shift.User != "" { // the user's account says nothing about then
+			add(shift, "")
+		} else {
+			add(shift, s.problemOf(shift.User))
+		}
 	}
 	return []model.Argument{
 		{Name: "shifts", Value: model.TableValue(table)},
@@ -152,8 +166,12 @@ func (s *Service) editOverrides(ctx context.Context, at *tree.Context, edit func
 		return err
 	}
 
+	past, err := s.closePast(ctx, at.Path, &latest)
+	if err != nil {
+		return err
+	}
 	set := store.Set{Target: controller.Target(at), Expected: latest.Version, Settings: []store.Setting{{Name: settingOverrides, Value: overridesValue(all)}}}
-	if _, err := s.cfg.Commits.Do(ctx, store.Commit{Changes: []store.Change{set}}); err != nil {
+	if _, err := s.cfg.Commits.Do(ctx, store.Commit{Changes: []store.Change{set, past}}); err != nil {
 		return err
 	}
 	s.publish()

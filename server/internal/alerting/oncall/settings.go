@@ -15,6 +15,7 @@ import (
 	"banyan/server/internal/alerting/oncall/rota"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/store"
 )
 
 const (
@@ -26,8 +27,9 @@ const (
 
 // Check validates a rota. It accepts a removed user whom the rota already names, so that the rota
 // stays editable.
-func (s *Service) Check(_ context.Context, p *controller.Proposal) error {
+func (s *Service) Check(ctx context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
+		p.Also = append(p.Also, store.DeleteRecord{Space: pastSpace, Key: p.Path.String()})
 		return nil
 	}
 	if p.Path.Parent() != Folder {
@@ -53,7 +55,7 @@ func (s *Service) Check(_ context.Context, p *controller.Proposal) error {
 			}
 		}
 	}
-	return nil
+	return s.keepPastOf(ctx, p)
 }
 
 // Warnings describes the effects of a proposed change of rotas and users: where somebody else would

@@ -164,3 +164,26 @@ func FuzzShifts(f *testing.F) {
 		}
 	})
 }
+
+func TestRemovedOverrideKeepsTheTimeThatItLasted(t *testing.T) {
+	hour := func(n int) time.Time { return time.Date(2030, 1, 7, n, 0, 0, 0, time.UTC) }
+	base, err := ParseLayer(LayerText{Name: "base", Users: "ann", Shift: "24h", Start: "2030-01-07 00:00"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	plain := &Rota{Zone: time.UTC, Layers: []Layer{base}}
+	overridden := &Rota{Zone: time.UTC, Layers: plain.Layers, Overrides: []Override{{ID: "x", User: "bob", From: hour(1), Until: hour(9)}}}
+
+	past := Past{Changed: hour(0)}.Until(plain, hour(2), hour(0), 10) // the override is added late
+	past = past.Until(overridden, hour(4), hour(0), 10)
+	var got string
+	for _, s := range past.Shifts(plain, hour(0), hour(12)) {
+		got += s.From.Format("15-") + s.Until.Format("15 ") + s.User + ";"
+	}
+	if got != "00-02 ann;02-04 bob;04-00 ann;" {
+		t.Errorf("got %s", got)
+	}
+	if known := past.Until(plain, hour(5), hour(0), 2).Known(); !known.Equal(hour(2)) {
+		t.Errorf("with room for two shifts, they are known from %v", known)
+	}
+}
