@@ -118,7 +118,11 @@ func (s *meterSite) check(phase, zoneName string, exact bool) {
 	for i, row := range rows[:len(s.meters)*declaredDays] {
 		m, n := s.meters[i/declaredDays], i%declaredDays
 		amount, _ := strconv.ParseFloat(row[3], 64)
-		if err := m.Check(day(n), day(n+1), amount, row[5], exact && !m.HasHoles); err != nil {
+		status := row[5]
+		if phase == "rollups" && m.Type == "session" && status == "estimated" {
+			status = "complete" // rollups hide whether its sessions came to rest, but the amount must still be exact
+		}
+		if err := m.Check(day(n), day(n+1), amount, status, exact && !m.HasHoles); err != nil {
 			s.t.Errorf("%s: %s: %v", phase, row[0], err)
 		}
 		statuses[row[5]]++

@@ -18,7 +18,8 @@ var doubtTexts = [][2]string{
 	{"estimated", "Readings are missing, frozen or ignored, or do not line up with the period"},
 	{"reset", "The counter was reset, and what it counted just before may be missing"},
 	{"dip", "Readings that were too low were ignored"}, {"spike", "Readings that were too high were ignored"},
-	{"jump", "The reading jumped; if the meter was replaced, record a meter change, and if it was real use, set meter_type=rising"},
+	{"jump", "The reading jumped; if the meter was replaced, record a meter change, and to have real use counted, set meter_type=rising"},
+	{"frozen", "The reading has stood still for far longer than ever before; check the meter and its gateway"},
 	{"falling", "The value keeps falling, so the amount is the end reading less the start reading; set meter_type to net, interval-end, interval-start or power"},
 	{"undeclared", "It does not look like a rising counter; set meter_type to " + typeNames},
 }
@@ -79,7 +80,7 @@ func (r *run) consumption(ctx context.Context) error {
 	r.listChanges(all, changes)
 	r.addFigure("Counters", int64(len(all)))
 	r.doc.Title = "Consumption"
-	if !slices.ContainsFunc(meterings, func(m metering) bool { return !m.Type.IsFlow() }) {
+	if !slices.ContainsFunc(meterings, func(eras []metering) bool { return !eras[0].Type.IsFlow() }) {
 		return nil
 	}
 	r.doc.Notes = append(r.doc.Notes, "Consumption is the difference between a counter's readings at the start and the end of a period. "+

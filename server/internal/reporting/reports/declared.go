@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"slices"
 
 	"banyan/internal/units"
@@ -12,39 +13,56 @@ import (
 	"banyan/tree"
 )
 
-// metering is how the consumption of one series is computed.
+// metering is how the consumption of one series is computed, for the time in which one declaration holds.
 type metering struct {
 	tally.Declaration
-	scale  float64      // from a reading of power to an amount per hour; otherwise 1
-	doubts tally.Doubts // for every step
+	from, until model.Time   // zero for no bound
+	scale       float64      // from a reading of power to an amount per hour; otherwise 1
+	doubts      tally.Doubts // for every step
+
+	unclear    bool // declarations disagree, or this release cannot parse one
+	superseded bool // it is an earlier version of a declaration
 }
 
-// declaration is a context of the kind meter-type.
+// cut returns the part of a period for which the metering holds. Its length may be negative.
+func (m *metering) cut(p tally.Period) tally.Period {
+	if from := m.from.Std(); m.from != 0 && from.After(p.From) {
+		p.From = from.In(p.From.Location())
+	}
+	if until := m.until.Std(); m.until != 0 && until.Before(p.Until) {
+		p.Until = until.In(p.Until.Location())
+	}
+	return p
+}
+
+// declaration is one version of a context of the kind meter-type.
 type declaration struct {
-	tally.Declaration
+	metering
 	context   tree.Context
 	patterns  []model.Pattern
 	variables []string
-	unknown   bool // this release cannot parse it
 }
 
 // declarations returns the meter-type declarations of all tiers. Like meter changes, they apply
 // whether or not the user may see them.
 func (r *run) declarations() (all []declaration) {
+	var found []tree.Context
 	r.cfg.Tree.Walk(model.Root, nil, func(c *tree.Context) bool {
 		if c.Schema.Kind == meterscope.Kind {
-			all = append(all, declaration{context: *c})
+			found = append(found, *c)
 		}
 		return true
 	})
 
-	for i := range all {
-		d := &all[i]
-		d.patterns = meterscope.Patterns(&d.context)
-		d.variables = controller.SplitList(d.context.SettingNamed(settingVariables).Text())
-		parsed, err := parseDeclaration(d.context.SettingNamed)
-		if d.unknown = err != nil; !d.unknown {
-			d.Declaration = parsed
+	for _, c := range found {
+		d := declaration{context: c, patterns: meterscope.Patterns(&c), variables: controller.SplitList(c.SettingNamed(settingVariables).Text())}
+		for _, get := range slices.Backward(append(earlierVersions(c.SettingNamed), c.SettingNamed)) {
+			d.metering = metering{from: get(settingFrom).Time(), until: d.from, superseded: d.from != 0}
+			parsed, err := parseDeclaration(get)
+			if d.unclear = err != nil; !d.unclear {
+				d.Declaration = parsed
+			}
+			all = append(all, d)
 		}
 	}
 	return all
@@ -74,55 +92,99 @@ func sameDeclaration(a, b tally.Declaration) bool {
 	return sameZone && a == b
 }
 
-// declarationOf returns the most specific declaration of a series, or else the report's own.
-func (r *run) declarationOf(s *series, all []declaration) (chosen tally.Declaration, unclear bool) {
-	chosen = r.declared
-	best := 0
+// declaredAt returns the most specific of a series' declarations that holds at a time, and of those the
+// one that began last. Without any, it returns the report's own.
+func (r *run) declaredAt(s *series, all []declaration, at model.Time) metering {
+	chosen, best := metering{Declaration: r.declared}, 0
 	for i := range all {
-		switch rank := all[i].specificity(s); {
-		case rank > best:
-			best = rank
-			chosen, unclear = all[i].Declaration, all[i].unknown
-		case rank == best && rank > 0 && !sameDeclaration(chosen, all[i].Declaration):
-			unclear = true
+		d := &all[i]
+		if holds := d.from <= at && (d.until == 0 || at < d.until); !holds {
+			continue
+		}
+		rank := d.specificity(s)
+		switch order := cmp.Or(cmp.Compare(rank, best), cmp.Compare(d.from, chosen.from)); {
+		case order > 0:
+			chosen, best = d.metering, rank
+		case order == 0 && !sameDeclaration(chosen.Declaration, d.Declaration):
+			chosen.unclear = true
 		}
 	}
-	return chosen, unclear
+	return chosen
+}
+
+// erasOf returns the meterings of a series that hold during the period, in order.
+func (r *run) erasOf(s *series, all []declaration) (eras []metering) {
+	var own []declaration
+	starts := []model.Time{0}
+	for i := range all {
+		if all[i].specificity(s) > 0 {
+			own = append(own, all[i])
+			starts = append(starts, all[i].from)
+		}
+	}
+
+	slices.Sort(starts)
+	for _, start := range slices.Compact(starts) {
+		next := r.declaredAt(s, own, start)
+		next.from, next.until = start, 0
+		if n := len(eras); n > 0 {
+			last := &eras[n-1]
+			if sameDeclaration(last.Declaration, next.Declaration) && last.unclear == next.unclear {
+				continue
+			}
+			last.until = start
+		}
+		eras = append(eras, next)
+	}
+	return slices.DeleteFunc(eras, func(m metering) bool { return m.cut(r.period).Length() <= 0 })
 }
 
 // meterings decides how each series is counted, and notes that in the document. It changes the unit
 // of a power series to the unit of its consumption.
-func (r *run) meterings(all []*series) []metering {
+func (r *run) meterings(all []*series) [][]metering {
 	declarations := r.declarations()
-	meterings := make([]metering, len(all))
+	meterings := make([][]metering, len(all))
 	byType := map[tally.Type][]string{}
-	var disputed []string
+	var disputed, superseded []string
 
 	for i, s := range all {
-		chosen, unclear := r.declarationOf(s, declarations)
-		m := metering{Declaration: chosen, scale: 1}
+		eras, name := r.erasOf(s, declarations), s.address().String()
 		unit, perHour, isRate := units.Integral(s.Unit)
-		if m.Type == tally.Power {
+		isPower := eras[len(eras)-1].Type == tally.Power
+		if isPower {
 			s.Variable = &model.Variable{Name: s.Name, Type: s.Type, Unit: unit}
-			m.scale = perHour
 		}
-		if unclear || m.Type == tally.Auto && isRate {
-			m.doubts = tally.Undeclared
+		for j := range eras {
+			m := &eras[j]
+			m.scale = 1
+			if m.Type == tally.Power {
+				m.scale = perHour
+			}
+			otherUnit := isPower != (m.Type == tally.Power)
+			if m.unclear || otherUnit || m.Type == tally.Auto && isRate {
+				m.doubts = tally.Undeclared
+			}
+			if m.unclear {
+				disputed = append(disputed, name)
+			}
+			if m.superseded {
+				superseded = append(superseded, name)
+			}
+			byType[m.Type] = append(byType[m.Type], name)
 		}
-		if unclear {
-			disputed = append(disputed, s.address().String())
-		}
-		meterings[i] = m
-		byType[m.Type] = append(byType[m.Type], s.address().String())
+		meterings[i] = eras
 	}
 
 	if len(disputed) > 0 {
-		r.doc.Warn("Contexts of the kind meter-type disagree, or need a newer release, for: %s.", document.Some(disputed))
+		r.doc.Warn("Contexts of the kind meter-type disagree, or need a newer release, for: %s.", document.Some(slices.Compact(disputed)))
 	}
 	for _, t := range tally.Types {
 		if names := byType[t]; len(names) > 0 {
-			r.doc.Notes = append(r.doc.Notes, "Meter type "+string(t)+": "+document.Some(names)+".")
+			r.doc.Notes = append(r.doc.Notes, "Meter type "+string(t)+": "+document.Some(slices.Compact(names))+".")
 		}
+	}
+	if len(superseded) > 0 {
+		r.doc.Notes = append(r.doc.Notes, "Counted as their meter-type was before it changed; to correct the past, set its from: "+document.Some(slices.Compact(superseded))+".")
 	}
 	return meterings
 }

@@ -68,4 +68,6 @@ var meterTypeForm = model.Form{
 	{Setting: "interval", Basic: true},
 	{Setting: "reset_time", Basic: true, Syntax: model.SyntaxClock, When: "meter_type=daily"},
 	{Setting: "timezone", Basic: true, Syntax: model.SyntaxTimeZone, When: "meter_type=daily"},
+	{Setting: "changed", Internal: true},
+	{Setting: "earlier", Internal: true},
 }

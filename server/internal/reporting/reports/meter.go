@@ -22,18 +22,46 @@ type usageFeed interface {
 	Usage() []tally.Usage
 }
 
-// meter returns a meter's consumption in each step.
-func (r *run) meter(ctx context.Context, s *series, how metering, changes []tally.Change) ([]tally.Usage, error) {
-	counter := &tally.Meter{Declaration: how.Declaration, Steps: r.steps, Changes: changes}
+// meter returns a meter's consumption in each step. Each part of the period is counted by the declaration
+// that held then.
+func (r *run) meter(ctx context.Context, s *series, eras []metering, changes []tally.Change) ([]tally.Usage, error) {
+	usage := make([]tally.Usage, len(r.steps))
+	for _, how := range eras {
+		first := slices.IndexFunc(r.steps, func(step tally.Period) bool { return how.cut(step).Length() > 0 })
+		var steps []tally.Period
+		for i := first; i < len(r.steps) && how.cut(r.steps[i]).Length() > 0; i++ {
+			steps = append(steps, how.cut(r.steps[i]))
+		}
+
+		parts, err := r.meterDuring(ctx, s, how, steps, changes)
+		if err != nil {
+			return nil, err
+		}
+		for i, part := range parts {
+			part.Doubts |= how.doubts
+			if u := &usage[first+i]; u.Length == 0 {
+				*u = part
+			} else {
+				u.Add(part)
+			}
+		}
+	}
+	return usage, nil
+}
+
+// meterDuring returns the consumption in some steps, for which one declaration holds.
+func (r *run) meterDuring(ctx context.Context, s *series, how metering, steps []tally.Period, changes []tally.Change) ([]tally.Usage, error) {
+	counter := &tally.Meter{Declaration: how.Declaration, Steps: steps, Changes: changes}
 	var feed usageFeed = meterFeed{counter, s.Type}
 	if how.Type.IsFlow() {
 		s.summed = how.Type == tally.IntervalEnd || how.Type == tally.IntervalStart
-		feed = &flowFeed{Flow: &tally.Flow{Declaration: how.Declaration, Steps: r.steps}, typ: s.Type, scale: how.scale, sums: s.summed}
+		feed = &flowFeed{Flow: &tally.Flow{Declaration: how.Declaration, Steps: steps}, typ: s.Type, scale: how.scale, sums: s.summed}
 	} else if how.Type != tally.Daily {
 		counter.Rollover = r.rollover
 	}
 
-	if err := r.readMeter(ctx, s, feed); err != nil {
+	ranges := r.rangesOf(how)
+	if err := r.readMeter(ctx, s, feed, ranges); err != nil {
 		return nil, err
 	}
 	if counter.Len() >= tally.MaxReadings {
@@ -41,27 +69,51 @@ func (r *run) meter(ctx context.Context, s *series, how metering, changes []tall
 	}
 
 	usage := feed.Usage()
-	for i := range usage {
-		usage[i].Doubts |= how.doubts
+	if err := r.markFrozen(ctx, s, counter, ranges, usage); err != nil {
+		return nil, err
 	}
-	return usage, nil
+	return usage, r.markUnseen(ctx, s, counter, usage)
+}
+
+// meterRanges are the time ranges of history that a meter reads, in milliseconds.
+type meterRanges struct {
+	farBefore, nearBefore, period, nearAfter, farAfter [2]int64
+}
+
+// rangesOf returns the part of the period for which a declaration holds, and the time around it.
+func (r *run) rangesOf(how metering) meterRanges {
+	// Round to whole hours, so that rollups adjoin the samples. The extra hour on each side has the
+	// samples next to the period's ends.
+	period := how.cut(r.period)
+	from := roundUp(period.From.UnixMilli(), archive.Hour) - archive.Hour
+	until := roundUp(period.Until.UnixMilli(), archive.Hour) + archive.Hour
+	before := from - from%archive.Day - nearDays*archive.Day
+	after := roundUp(until, archive.Day) + nearDays*archive.Day
+
+	// Readings from the time of another declaration mean something else.
+	within := func(from, until, step int64) [2]int64 {
+		until = min(until, r.cfg.Now().UnixMilli()+1)
+		if end := how.until.Std().UnixMilli(); how.until != 0 {
+			until = min(until, end-end%step)
+		}
+		return [2]int64{max(from, roundUp(how.from.Std().UnixMilli(), step)), until}
+	}
+	return meterRanges{
+		farBefore: within(before-farDays*archive.Day, before, archive.Day), nearBefore: within(before, from, archive.Hour),
+		period:    [2]int64{from, until},
+		nearAfter: within(until, after, archive.Hour), farAfter: within(after, after+farDays*archive.Day, archive.Day),
+	}
 }
 
 // readMeter replays the period and the time around it.
-func (r *run) readMeter(ctx context.Context, s *series, m usageFeed) error {
-	// Round to whole hours, so that rollups adjoin the samples. The extra hour on each side has the
-	// samples next to the period's ends.
-	from := roundUp(r.period.From.UnixMilli(), archive.Hour) - archive.Hour
-	until := roundUp(r.period.Until.UnixMilli(), archive.Hour) + archive.Hour
-	near := from - from%archive.Day - nearDays*archive.Day
-	if err := r.feedSurroundings(ctx, s, m, [2]int64{near, from}, [2]int64{near - farDays*archive.Day, near}); err != nil {
+func (r *run) readMeter(ctx context.Context, s *series, m usageFeed, ranges meterRanges) error {
+	if err := r.feedSurroundings(ctx, s, m, ranges.nearBefore, ranges.farBefore); err != nil {
 		return err
 	}
-	now := r.cfg.Now().UnixMilli() + 1
-	end, err := r.replay(ctx, s, from, min(until, now), m)
-	near = roundUp(until, archive.Day) + nearDays*archive.Day
+	from, until := ranges.period[0], ranges.period[1]
+	end, err := r.replay(ctx, s, from, min(until, r.cfg.Now().UnixMilli()+1), m)
 	if err == nil && end == until {
-		err = r.feedSurroundings(ctx, s, m, [2]int64{until, min(near, now)}, [2]int64{near, min(near+farDays*archive.Day, now)})
+		err = r.feedSurroundings(ctx, s, m, ranges.nearAfter, ranges.farAfter)
 	}
 	m.Gap(time.UnixMilli(end))
 	return err

@@ -12,6 +12,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/reporting/meterscope"
 	"banyan/server/internal/reporting/reports/tally"
+	"banyan/tree"
 )
 
 const (
@@ -44,6 +45,9 @@ var meterTypeSchema = model.Schema{
 			"amounts stamped at the interval-end or interval-start; or power to integrate."),
 		meterInterval, meterResetTime,
 		model.TextOption(settingTimezone, model.Plain, "The time zone of a daily meter's clock, like Europe/Berlin."),
+		model.EmptyOption(settingFrom, model.Plain, model.TypeTime, "Since when the meters have been of this type; empty is always. The node sets it if the type changes after its first day."),
+		model.EmptyOption(settingChanged, model.Plain, model.TypeTime, "Written by the node: when the type was last changed."),
+		model.Option(settingEarlier, model.Plain, model.TableValue(&model.Table{Columns: versionColumns}), "Written by the node: the types that held before from."),
 	},
 }
 
@@ -77,11 +81,23 @@ func parseDeclaration(get settings) (d tally.Declaration, err error) {
 }
 
 // meterTypes is the controller of the kind meter-type.
-type meterTypes struct{ controller.Passive }
+type meterTypes struct {
+	controller.Passive
+	env controller.Env
+}
+
+func meterTypeKind(env controller.Env) controller.Declaration {
+	return controller.Declaration{Schema: meterTypeSchema, Kind: controller.Kind{
+		Controller: meterTypes{env: env}, Folder: Root, Supplies: map[string]controller.Supplier{settingFrom: controller.ByOthers},
+		Implied: func(_ *tree.Context, setting string) bool {
+			return setting == settingChanged || setting == settingEarlier
+		},
+	}}
+}
 
 // Check requires the right to configure everything that a declaration selects, before and after the
 // change, because a declaration affects everybody's reports of those meters.
-func (meterTypes) Check(_ context.Context, p *controller.Proposal) error {
+func (m meterTypes) Check(_ context.Context, p *controller.Proposal) error {
 	if p.At != nil {
 		if err := mayDeclare(p, meterscope.Patterns(p.At)); err != nil || p.Op == controller.OpRemove {
 			return err
@@ -109,6 +125,7 @@ func (meterTypes) Check(_ context.Context, p *controller.Proposal) error {
 	case d.Type == tally.Auto:
 		return invalid.Setting(settingMeterType, "use "+typeNames, "a type is needed")
 	}
+	m.keepVersion(p)
 	return mayDeclare(p, selection.paths)
 }
 

@@ -79,7 +79,7 @@ func (s *Service) Module() controller.Module {
 		m.Kinds = append(m.Kinds, controller.Declaration{Schema: schemas[name], Kind: controller.Kind{Controller: s, Folder: Root, Implied: runas.Implied}})
 	}
 	m.Kinds = append(m.Kinds, meterChangeKind())
-	m.Kinds = append(m.Kinds, controller.Declaration{Schema: meterTypeSchema, Kind: controller.Kind{Controller: meterTypes{}, Folder: Root}})
+	m.Kinds = append(m.Kinds, meterTypeKind(s.cfg.Env))
 	m.Kinds = append(m.Kinds, controller.Declaration{Schema: logoSchema, Kind: controller.Kind{Controller: logos{}, Folder: Root}})
 	return m
 }

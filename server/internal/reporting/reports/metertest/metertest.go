@@ -41,7 +41,7 @@ func New(rng *rand.Rand, meterType string, from, until time.Time) *Meter {
 		total = float64(rng.IntN(50_000))
 	}
 
-	sinceRestart := 0
+	sinceRestart, ended := 0, false
 	for at := m.start; !at.After(until.AddDate(0, 0, 1)); at = at.Add(Interval) {
 		used := float64(5 + rng.IntN(10))
 		if restsAtNight && (at.Hour() < 8 || at.Hour() > 19) {
@@ -59,8 +59,10 @@ func New(rng *rand.Rand, meterType string, from, until time.Time) *Meter {
 			}
 		case "session":
 			sinceRestart++
-			if sinceRestart > 4 && total > 60 && rng.IntN(10) == 0 {
-				total, sinceRestart = 0, 0
+			if ended {
+				total, sinceRestart, ended = 0, 0, false
+			} else if sinceRestart > 4 && total > 60 && rng.IntN(10) == 0 { // it rests, so that its total is read
+				used, ended = 0, true
 			}
 		case "net":
 			used *= float64(1 - 2*rng.IntN(2))

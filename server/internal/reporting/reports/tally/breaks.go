@@ -229,7 +229,8 @@ func (c *cleaner) jumps(all []reading) map[int]bool {
 
 			switch {
 			case r.slow <= jumpSpeed*peak || size <= minSize:
-			case confirmed && c.declared: // a meter that is declared as rising is trusted
+			case confirmed && c.declared: // a declaration has the rise counted, but cannot rule out a new meter
+				found[r.index] = false
 			case confirmed && idle: // a mostly idle meter's other rises say little about its maximum rate
 				found[r.index] = false
 			case amidWrong && r.slow > jumpSize*peak:

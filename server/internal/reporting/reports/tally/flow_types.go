@@ -88,6 +88,14 @@ func (f *Flow) bookSession(a, b, previous *Run) {
 	}
 
 	doubts := a.Doubts | b.Doubts | f.sessionHole(between, 1, restarted, !a.ended.IsZero())
+	wasRising := from > previous.Last.Value
+	if a.Count > 1 { // a rollup does not say how it ended
+		wasRising = a.Increase > 0
+	}
+	if restarted && wasRising {
+		doubts |= f.unreadEnd()
+	}
+
 	fellSlightly := restarted && to > from/2
 	cameBack := from < previous.Last.Value && to >= previous.Last.Value
 	switch {
@@ -102,6 +110,15 @@ func (f *Flow) bookSession(a, b, previous *Run) {
 		ifCut = 0
 	}
 	f.book(between, amount, doubts, ifCut)
+}
+
+// unreadEnd returns the doubt about a session that may still have been counting at its last reading. A
+// meter that sends each change, or is read at least once a minute, leaves none.
+func (f *Flow) unreadEnd() Doubts {
+	if f.periodic && f.interval > time.Minute+time.Second {
+		return Estimated
+	}
+	return 0
 }
 
 // sessionHole returns Partial if missing readings may hide the end of a session, or a whole one.
@@ -125,6 +142,9 @@ func (f *Flow) bookWithin(r *Run) {
 		amount = r.Increase
 		restarted := amount != r.Last.Value-r.First.Value
 		doubts |= f.sessionHole(r.span(), r.Count-1, restarted, r.Interrupted)
+		if restarted && r.Count > 1 && amount > 0 {
+			doubts |= f.unreadEnd()
+		}
 		if restarted && amount > jumpSpeed*f.rise*float64(r.Count-1) {
 			doubts |= Reset
 		}

@@ -7,7 +7,7 @@ import (
 )
 
 // Doubts are the reasons why an amount is not exact.
-type Doubts uint8
+type Doubts uint16
 
 // The doubts, in the order of doubtWords.
 const (
@@ -19,9 +19,10 @@ const (
 	Jump                          // the reading jumped and stayed there, as after a meter change
 	Falling                       // it is no counter, and the amount is the difference of its readings
 	Undeclared                    // it does not look like a rising counter, and no declaration says what it is
+	Frozen                        // it stood still for far longer than ever before
 )
 
-var doubtWords = []string{"partial", "estimated", "reset", "dip", "spike", "jump", "falling", "undeclared"}
+var doubtWords = []string{"partial", "estimated", "reset", "dip", "spike", "jump", "falling", "undeclared", "frozen"}
 
 // Complete is the status of an exact amount.
 const Complete = "complete"
@@ -50,6 +51,14 @@ func Sum(steps []Usage) (total Usage) {
 	}
 	total.Amount = rounded(total.Amount, total.Start.Value, total.End.Value)
 	return total
+}
+
+// Mark adds doubts to the usage of each step that overlaps a period.
+func Mark(usage []Usage, steps []Period, period Period, doubts Doubts) {
+	for i := range overlaps(steps, period) {
+		usage[i].Doubts |= doubts
+		usage[i].guessed = usage[i].guessed || doubts&Estimated != 0
+	}
 }
 
 // rounded drops the digits of an amount that come only from subtracting binary fractions.
