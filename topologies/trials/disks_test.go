@@ -3,6 +3,7 @@ package trials
 import (
 	"fmt"
 	"io"
+	"math"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -73,10 +74,11 @@ nodes:
 	for _, disk := range disks {
 		// It has grown by a twentieth of what is free each day, for six days.
 		used := tr.get("solo", disk+":used_percent").GetValue().GetNumberValue()
+		full := tr.fullAt(disk)
 		past := &apiv1.ImportHistoryRequest{Address: disk + ":used_percent"}
 		for hours := 6 * 24; hours > 0; hours-- {
 			at := model.TimeOf(time.Now().Add(-time.Duration(hours) * time.Hour))
-			level := used - (100-used)/20*float64(hours)/24
+			level := used - (full-used)/20*float64(hours)/24
 			past.Samples = append(past.Samples, &apiv1.HistorySample{Time: at.String(), Value: structpb.NewNumberValue(level)})
 		}
 		if _, err := tr.at("solo").History.ImportHistory(t.Context(), past); err != nil {
@@ -91,6 +93,19 @@ nodes:
 	}
 }
 
+// fullAt returns the used_percent at which a disk's users have no space left.
+func (t *trial) fullAt(disk string) float64 {
+	t.Helper()
+	number := func(name string) float64 { return t.get("solo", disk+":"+name).GetValue().GetNumberValue() }
+	switch {
+	case strings.Contains(disk, "snmp/watched_disks") && math.Abs(number("used_percent")-100*number("used")/number("size")) <= 1:
+		return 100 * (number("used") + number("available")) / number("size")
+	case strings.Contains(disk, "snmp/storage") && t.get("solo", disk+":reserves").GetValue().GetBoolValue():
+		return 95
+	}
+	return 100
+}
+
 // forecastRow waits for a row of a table that is taken for a disk, and is neither empty nor full.
 func (t *trial) forecastRow(table string) (path string) {
 	t.Helper()
@@ -99,7 +114,7 @@ func (t *trial) forecastRow(table string) (path string) {
 		for _, row := range rows.GetEntries() {
 			path = row.GetPath()
 			used := t.get("solo", path+":used_percent").GetValue().GetNumberValue()
-			if used > 0 && used < 95 && quality(t.get("solo", path+":days_until_full")) == "good" {
+			if used > 0 && used < t.fullAt(path)-5 && quality(t.get("solo", path+":days_until_full")) == "good" {
 				return true
 			}
 		}

@@ -50,6 +50,7 @@ type diskJSON struct {
 	UsedPercent *float64 `json:"used_percent,omitempty"`
 	Size        *float64 `json:"size_bytes,omitempty"`
 	Days        *float64 `json:"days_until_full,omitempty"`
+	Provisional bool     `json:"provisional,omitempty"`
 }
 
 func printDisks(c *cli.Invocation, cmd *cobra.Command, content []byte) error {
@@ -96,6 +97,9 @@ func printDisks(c *cli.Invocation, cmd *cobra.Command, content []byte) error {
 		}
 		if disk.Days != nil {
 			days = strconv.FormatFloat(*disk.Days, 'f', -1, 64)
+		}
+		if disk.Provisional {
+			days += " (provisional)"
 		}
 		t.Add(disk.Device, disk.Name, cmp.Or(used, "unknown"), cli.OrDash(days))
 	}

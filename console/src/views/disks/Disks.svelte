@@ -33,6 +33,7 @@
     used_percent?: number;
     size_bytes?: number;
     days_until_full?: number;
+    provisional?: boolean;
   }
 
   const PAGE = 100;
@@ -109,13 +110,17 @@
                 <td class="right number">{used === undefined ? '–' : quantity(used, '%')}</td>
                 <td class="right number">
                   {#if !disk.current}<Status word="unknown" />{:else}{days ?? '–'}{/if}
+                  {#if disk.provisional}<span class="badge">Provisional</span>{/if}
                 </td>
                 <td class="muted wide-only">{days === undefined ? '' : dateText(days, clock.read())}</td>
               </tr>
             {/snippet}
           </SortedTable>
           <Pager bind:first size={PAGE} total={rows.length} />
-          <p class="hint pad">A disk has a forecast once it has three days of history and fills steadily.</p>
+          <p class="hint pad">
+            A disk has a forecast once it has three days of history and fills steadily. For its first 12 days, that may
+            be a log that has not been rotated yet.
+          </p>
         </div>
       {:else}
         <Empty

@@ -101,6 +101,9 @@ func (e *engine) scanVariables(d *definition) {
 			Limit: limit, At: model.Address{Path: in.path, Name: in.variable}, Kind: in.kind, Quality: in.quality,
 			Fault: in.fault(), Unfit: in.typeMismatch, Wildcard: in.check != nil || !d.namesExactly(in),
 		}
+		if in.isProvisional() {
+			input.Quality = model.QualityGood
+		}
 		for other := e.bySlot[in.slot]; other != nil; other = other.sibling {
 			input.MissingFor = input.MissingFor || other.def.missingFor > 0
 		}

@@ -181,6 +181,11 @@ func (in *instance) isEstimate() bool {
 	return ofModel && !in.missing && in.quality == model.Quality{Level: model.Uncertain}
 }
 
+// isProvisional reports whether the variable is an early forecast of a disk, which is judged as if it were good.
+func (in *instance) isProvisional() bool {
+	return in.variable == disks.VariableDays && in.quality == disks.Provisional
+}
+
 // unusable says why the latest sample cannot be judged, or is empty.
 func (e *engine) unusable(in *instance) string {
 	switch {
@@ -193,7 +198,7 @@ func (e *engine) unusable(in *instance) string {
 		in.recheck = true
 		return "no data has arrived for " + in.def.missingFor.String()
 	case in.missing:
-	case in.quality.Level != model.Good && !in.isEstimate():
+	case in.quality.Level != model.Good && !in.isEstimate() && !in.isProvisional():
 		in.recheck = in.Active()
 		return "its variable is " + in.quality.String()
 	case in.typ == model.TypeFloat64 && math.IsNaN(in.value.Float64()):

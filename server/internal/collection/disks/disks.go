@@ -41,6 +41,10 @@ var retry = backoff.Policy{First: 2 * time.Second, Max: refitEvery}
 // kinds are the kinds of rows that can be disks. The device's check named filesystem says which are.
 var kinds = []string{"host.disk", "prometheus.storage", "snmp.file_systems", "snmp.pools", "snmp.storage", "snmp.watched_disks"}
 
+// Provisional is the quality of a forecast from too little history to rule out a log rotation. Limits judge
+// it like a good one, since a new disk can fill in those days.
+var Provisional = model.QualityIncomplete
+
 var notADisk = model.Quality{Level: model.Bad, Reason: model.ReasonUnsupported}
 
 func mayBeDisk(s *model.Schema) bool {
@@ -101,11 +105,17 @@ type Disk struct {
 	path    model.Path
 	ready   func(used model.Address)
 
-	trend       trend.Trend
-	selected    bool // it is a disk, and not memory or an image
+	outlook
 	fitted, due time.Time
 	failures    int
 	queued      bool
+}
+
+// outlook is the result of a fit.
+type outlook struct {
+	trend    trend.Trend
+	selected bool    // it is a disk, and not memory or an image
+	usable   float64 // the share of it that users can fill; the trend is of that part
 }
 
 // Follow returns the forecast of a context, or nil if it has none. ready is called when Forecast can
@@ -138,7 +148,7 @@ func (d *Disk) Forecast(used model.Sample) (days model.Sample, known bool) {
 		controller.Signal(s.wake)
 	}
 
-	switch n, supported := d.trend.Days(condition.NumberOf(used.Value)); {
+	switch n, supported := d.trend.Days(condition.NumberOf(used.Value) / d.usable); {
 	case d.fitted.IsZero():
 		return days, !good
 	case !d.selected:
@@ -148,6 +158,9 @@ func (d *Disk) Forecast(used model.Sample) (days model.Sample, known bool) {
 		days.Quality = model.QualityStale
 	case supported:
 		days.Value = model.Float64(n)
+		if d.trend.Provisional && n > 0 {
+			days.Quality = Provisional
+		}
 	}
 	return days, true
 }
@@ -174,7 +187,7 @@ func (s *Service) run(ctx context.Context) error {
 // refit fits a disk's trend again, and schedules the next fit.
 func (s *Service) refit(ctx context.Context, d *Disk) {
 	now := s.cfg.Now()
-	fit, selected, err := s.fit(ctx, d.path, now)
+	fit, err := s.fit(ctx, d.path, now)
 	if err != nil {
 		s.cfg.Log.Debug("a disk cannot be forecast now", "path", d.path, "error", err)
 	}
@@ -182,7 +195,7 @@ func (s *Service) refit(ctx context.Context, d *Disk) {
 	s.mu.Lock()
 	first := err == nil && d.fitted.IsZero()
 	d.queued = false
-	if err != nil || fit.Young {
+	if err != nil || fit.trend.Young {
 		d.failures++
 		d.due = now.Add(retry.Delay(d.failures))
 	} else {
@@ -190,8 +203,7 @@ func (s *Service) refit(ctx context.Context, d *Disk) {
 		d.due = now.Add(refitEvery - rand.N(refitEvery/4)) // spreads the disks that started together
 	}
 	if err == nil {
-		d.trend = fit
-		d.selected = selected
+		d.outlook = fit
 		d.fitted = now
 	}
 	s.mu.Unlock()
@@ -201,27 +213,32 @@ func (s *Service) refit(ctx context.Context, d *Disk) {
 	}
 }
 
-func (s *Service) fit(ctx context.Context, path model.Path, now time.Time) (fit trend.Trend, selected bool, err error) {
+func (s *Service) fit(ctx context.Context, path model.Path, now time.Time) (fit outlook, err error) {
 	c, exists := s.cfg.Tree.Lookup(path)
 	if !exists || !mayBeDisk(c.Schema) {
-		return fit, false, model.Errorf(model.KindNotFound, "it has been moved or removed")
+		return fit, model.Errorf(model.KindNotFound, "it has been moved or removed")
 	}
 	checks, known := s.cfg.Checks(&c)
 	if !known {
-		return fit, false, model.Errorf(model.KindUnavailable, "the checks of its device are not known yet")
+		return fit, model.Errorf(model.KindUnavailable, "the checks of its device are not known yet")
 	}
-	selected, err = s.selector.selects(&c, checks)
+	selected, err := s.selector.selects(&c, checks)
 	if err != nil || !selected {
-		return fit, false, err
+		return fit, err
 	}
 
 	from := now.Truncate(time.Hour).Add(-(trend.Hours - 1) * time.Hour).UnixMilli()
 	key := archive.KeyOf(&c, &c.Schema.Variables[c.Schema.VariableIndex(variableUsed)])
 	past, err := s.cfg.Read(ctx, key, archive.Range{From: from, Until: now.UnixMilli(), Step: archive.Hour})
 	if err != nil {
-		return fit, false, err
+		return fit, err
 	}
-	return trend.Fit(hourly(&past, from)), true, nil
+
+	usable, hours := usableShare(func(name string) model.Value { return s.cfg.Variable(path, name) }, c.Schema.Kind), hourly(&past, from)
+	for i := range hours {
+		hours[i] /= usable
+	}
+	return outlook{trend.Fit(hours), true, usable}, nil
 }
 
 // hourly returns the mean of each hour. Between rollups the last good value holds; after a gap nothing does.

@@ -31,6 +31,7 @@ type diskRow struct {
 	UsedPercent *float64 `json:"used_percent,omitempty"`
 	Size        *float64 `json:"size_bytes,omitempty"`
 	Days        *float64 `json:"days_until_full,omitempty"`
+	Provisional bool     `json:"provisional,omitempty"`
 }
 
 type list struct {
@@ -178,7 +179,11 @@ func (v viewer) describe(row *tree.Context, node string) diskRow {
 		Path: row.Path.String(), Name: cmp.Or(row.Label, row.Path.Base()), Site: node, Device: device.String(),
 		UsedPercent: v.number(row, variableUsed), Size: cmp.Or(v.number(row, "size"), v.number(row, "total")), Days: v.number(row, VariableDays),
 	}
-	disk.Current = disk.UsedPercent != nil && v.sample(row, VariableDays).Quality.Level == model.Good
+	forecast := v.sample(row, VariableDays)
+	if disk.Provisional = forecast.Quality == Provisional; disk.Provisional {
+		disk.Days = new(forecast.Value.Float64())
+	}
+	disk.Current = disk.UsedPercent != nil && (forecast.Quality.Level == model.Good || disk.Provisional)
 	if !controller.Own(row) {
 		disk.Site = subjects.OwnerOf(row).Name
 	}

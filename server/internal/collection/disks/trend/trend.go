@@ -19,6 +19,8 @@ const (
 	Hours = 29 * day
 	// minHours shows a daily cycle often enough to tell it from growth.
 	minHours = 3 * day
+	// sureHours is too long for the first tooth of a weekly log rotation.
+	sureHours = 12 * day
 
 	minRise  = 0.5  // percentage points in a window; less is noise
 	minShare = 0.25 // of the rate, by which each part must rise; a weekend fits in
@@ -42,6 +44,8 @@ var windows = []window{{7 * day, day, false}, {3 * day, day, false}, {day, day, 
 type Trend struct {
 	// Young means that there is too little history.
 	Young bool
+	// Provisional means that the history is too short to tell growth from the first tooth of a rotation.
+	Provisional bool
 
 	perDay       float64 // percentage points
 	peak         float64 // the level that it reaches every day
@@ -57,7 +61,7 @@ func Fit(hours []float64) Trend {
 		return Trend{Young: true}
 	}
 
-	t := Trend{hadFreeSpace: slices.Min(all) < 99}
+	t := Trend{Provisional: len(all) < sureHours, hadFreeSpace: slices.Min(all) < 99}
 	for _, w := range windows {
 		perDay, level := w.rate(hours, t.perDay)
 		limit := min(maxDays, reach*w.days())

@@ -141,3 +141,20 @@ func BenchmarkFit(b *testing.B) {
 		trend.Fit(hours)
 	}
 }
+
+func TestFirstToothOfARotationIsProvisional(t *testing.T) {
+	fit := func(s shape, days int) trend.Trend {
+		var hours []float64
+		for h := range days * 24 {
+			hours = append(hours, s(float64(h)/24))
+		}
+		return trend.Fit(hours)
+	}
+	first := fit(line(60, 0).plus(tooth(7, 20)), 5)
+	if _, supported := first.Days(74); !supported || !first.Provisional {
+		t.Errorf("the first tooth gives %+v", first)
+	}
+	if steady := fit(line(40, 1), 12); steady.Provisional {
+		t.Errorf("twelve days of growth give %+v", steady)
+	}
+}
