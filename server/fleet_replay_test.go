@@ -166,8 +166,8 @@ func TestHeavyFleetReplaysShippedChecks(t *testing.T) {
 	f.expect(f.try(lower+", hysteresis: 45}}"), "berlin complete 2 2 ")
 	f.expect(f.try(lower+", delay: 2h}}"), "berlin complete 0 2 ")
 	f.expect(f.try(lower+", enabled: false}}"), "berlin complete 0 2 ")
-	f.expect(f.try(lower+", tags: role=none}}"), "berlin unknown - - ")
-	f.expect(f.try(lower+", name: eth*}}"), "berlin unknown - - ")
+	f.expect(f.try(lower+", tags: role=none}}"), "berlin complete 0 0 ")
+	f.expect(f.try(lower+", name: eth*}}"), "berlin complete 0 0 ")
 	f.expect(f.try("/alerts/checks: {settings: {enabled: false}}"), "berlin partial 0 2 ")
 	f.expect(f.try(lower+", critical: 40}}"), "berlin unknown - - ", "is beyond the critical threshold")
 

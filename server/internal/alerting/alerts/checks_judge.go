@@ -2,7 +2,6 @@ package alerts
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"time"
 
@@ -135,21 +134,34 @@ func (e *engine) readRow(in *instance) (lifecycle.Verdict, string) {
 		e.learnPeak(c)
 	}
 
-	if level := c.Level(&c.reading, in.alertLevel()); level > rule.OK {
-		return e.failingVerdict(in, level)
+	level := c.Level(&c.reading, in.alertLevel())
+	if level == rule.OK {
+		c.bootSeen = 0
 	}
-	c.bootSeen = 0
-	return e.passingVerdict(in)
+	stateAge := func() time.Duration {
+		return time.Duration(e.now - e.latest(c.Device, devices.VariableStateSince).Value.Time()).Abs()
+	}
+	switch c.Outcome(&c.reading, level, in.Active(), func() bool { return e.deviceIsDown(c.Rule) }, stateAge) {
+	case rule.Failing:
+		return e.failingVerdict(in, level)
+	case rule.DeviceDown:
+		in.recheck = true
+		return lifecycle.Unknown, "the state of its device is not ok"
+	case rule.Unmeasurable:
+		return inapplicable, "there is no longer anything to measure"
+	case rule.CountingAnew:
+		in.recheck = true
+		return lifecycle.Unknown, "its count has begun anew"
+	case rule.AwaitingClear:
+		return lifecycle.Hold, ""
+	default:
+		return lifecycle.Clear, ""
+	}
 }
 
 // failingVerdict returns the verdict for a row at the warning level or above.
 func (e *engine) failingVerdict(in *instance, level rule.Level) (lifecycle.Verdict, string) {
 	c := in.check
-	if e.deviceIsDown(c.Rule) {
-		in.recheck = true
-		return lifecycle.Unknown, "the state of its device is not ok"
-	}
-
 	in.level = level
 	if !in.Active() && e.booting(c) {
 		in.recheck = true
@@ -162,25 +174,6 @@ func (e *engine) failingVerdict(in *instance, level rule.Level) (lifecycle.Verdi
 		return lifecycle.Hold, reason
 	}
 	return lifecycle.Raise, ""
-}
-
-// passingVerdict returns the verdict for a row that reaches no level, which is not always a
-// recovery.
-func (e *engine) passingVerdict(in *instance) (lifecycle.Verdict, string) {
-	switch c := in.check; {
-	case in.Active() && math.IsNaN(c.reading.Measure) && c.Warning.When+c.Critical.When == "":
-		return inapplicable, "there is no longer anything to measure"
-
-	// The device has not been up for a whole window yet.
-	case in.Active() && c.Window > 0 && e.within(e.latest(c.Device, devices.VariableStateSince).Value.Time(), c.Window):
-		in.recheck = true
-		return lifecycle.Unknown, "its count has begun anew"
-
-	// Only time ends its alert.
-	case c.ClearAfter > 0:
-		return lifecycle.Hold, ""
-	}
-	return lifecycle.Clear, ""
 }
 
 // booting reports whether a failing part may yet come up after a start of its device. It stops waiting

@@ -114,8 +114,13 @@ func (r *replayer) changedInScope(stored, changed *tree.Context, proposed *check
 		addCheck(byName[was.Name].Before, row, was, before.policy)
 		addCheck(byName[was.Name].After, row, would, after.policy)
 	})
-	if len(byName) == 0 {
-		return []replay.Change{{Subject: "checks", After: ofChecks()}}, nil
+	switch {
+	case len(byName) == 0 && len(caveats) == 0: // it certainly changes no alert
+		return []replay.Change{{Subject: "checks"}}, nil
+	case len(byName) == 0:
+		unknown := ofChecks()
+		unknown.Caveats = caveats
+		return []replay.Change{{Subject: "checks", After: unknown}}, nil
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(byName)) {

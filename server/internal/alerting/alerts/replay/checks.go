@@ -3,12 +3,16 @@ package replay
 import (
 	"context"
 	"math"
+	"slices"
+	"time"
 
+	"banyan/devices"
 	"banyan/internal/condition"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/checks/rule"
 	"banyan/server/internal/timeseries/history"
+	"banyan/server/internal/timeseries/history/archive"
 	"banyan/tree"
 )
 
@@ -29,6 +33,7 @@ type checkState struct {
 	level  rule.Level
 	inUse  bool
 	peak   float64
+	states history.Past // the changes of its device's state
 }
 
 // checks replays all of r.Checks.
@@ -43,7 +48,30 @@ func (r *run) checks(ctx context.Context, s *Source) error {
 	if len(all) == 0 {
 		r.notes["this concerns no check that can be replayed, on the devices that you may see"] = true
 	}
-	return r.playAll(ctx, all, func(w *watched) error { return r.load(ctx, s, w, w.check.Rule.Vars, w.check.Rule.Settings) })
+
+	states := map[model.Path]history.Past{}
+	return r.playAll(ctx, all, func(w *watched) (err error) {
+		device := w.check.Rule.Device
+		if _, known := states[device]; !known {
+			if states[device], err = r.statesOf(ctx, s, device); err != nil {
+				return err
+			}
+		}
+		w.check.states = states[device]
+		return r.load(ctx, s, w, w.check.Rule.Vars, w.check.Rule.Settings)
+	})
+}
+
+// statesOf returns the changes of a device's state. There are none if the caller cannot read them.
+func (r *run) statesOf(ctx context.Context, s *Source, device model.Path) (history.Past, error) {
+	past, err := s.History.Read(ctx, s.Who, model.Address{Path: device, Name: devices.VariableState}, r.from, r.until, 0)
+	if model.KindOf(err) == model.KindNotFound {
+		return history.Past{}, nil
+	} else if err != nil {
+		return history.Past{}, err
+	}
+	changes := slices.CompactFunc(past.Points, func(a, b archive.Point) bool { return a.Code == b.Code && a.Text == b.Text })
+	return history.Past{Type: past.Type, Points: slices.Clone(changes)}, nil
 }
 
 // caveatOf returns the reason why a replay of a check may differ from live evaluation, or "".
@@ -97,12 +125,36 @@ func (r *run) checkVerdict(c *checkState, in *condition.Input, sampled model.Tim
 		c.level = rule.OK
 	}
 	level := c.Rule.Level(&reading, c.level)
-	switch {
-	case level > rule.OK:
+	now := in.Now.Std().UnixMilli()
+	switch c.Rule.Outcome(&reading, level, active, func() bool { return c.deviceIsDown(now) }, func() time.Duration { return c.stateAge(now) }) {
+	case rule.Failing:
 		c.level = level
 		return lifecycle.Raise
-	case c.Policy.ClearAfter > 0:
+	case rule.DeviceDown, rule.CountingAnew:
+		return lifecycle.Unknown
+	case rule.Unmeasurable:
+		return inapplicable
+	case rule.AwaitingClear:
 		return lifecycle.Hold
+	default:
+		return lifecycle.Clear
 	}
-	return lifecycle.Clear
+}
+
+// endsWithItsPart reports whether the check's alert is withdrawn when the device no longer has the value.
+func (c *checkState) endsWithItsPart() bool { return c.Rule.Transient == "true" && !c.Rule.KeepAlert }
+
+// deviceIsDown reports whether the device is known not to have been ok at a time.
+func (c *checkState) deviceIsDown(at int64) bool {
+	p, good := heldAt(&c.states, at)
+	return good && p.Text != devices.StateOK
+}
+
+// stateAge returns for how long the device had been in its state at a time. That is for ever if the state
+// did not change within the period.
+func (c *checkState) stateAge(at int64) time.Duration {
+	if p, good := heldAt(&c.states, at); good && p.Time > c.states.Points[0].Time {
+		return time.Duration(at-p.Time) * time.Millisecond
+	}
+	return math.MaxInt64
 }

@@ -154,3 +154,29 @@ func TestChecksLearnAndAreWithdrawn(t *testing.T) {
 		}
 	}
 }
+
+func TestChecksAreJudgedAsByTheEngine(t *testing.T) {
+	at := func(second int64) int64 { return origin.UnixMilli() + second*1000 }
+	past := &history.Past{Type: model.TypeFloat64, Points: []archive.Point{
+		{Time: at(0), Bits: math.Float64bits(10)}, {Time: at(10), Bits: math.Float64bits(90)}, {Time: at(30), Bits: math.Float64bits(10)},
+		{Time: at(40), Bits: math.Float64bits(90)}, archive.PointOf(at(50), model.Value{}, model.Quality{Level: model.Bad, Reason: model.ReasonUnsupported}),
+	}}
+	failedAtFirst := []archive.Point{{Time: at(0), Text: "failed"}, {Time: at(20), Text: "ok"}}
+	for want, c := range map[string]struct {
+		declared profiles.DeviceCheck
+		states   []archive.Point
+	}{
+		"10s-30s 40s-open": {},
+		"20s-30s 40s-open": {states: failedAtFirst},
+		"20s-open":         {declared: profiles.DeviceCheck{Window: time.Hour}, states: failedAtFirst},
+		"10s-30s 40s-50s":  {declared: profiles.DeviceCheck{Transient: "true"}},
+	} {
+		c.declared.Warning = profiles.At(50)
+		r := newRun(&Definition{IsDevice: func(*model.Schema) bool { return true }}, origin, origin.Add(time.Minute))
+		check := Check{Rule: rule.New(new(rule.Compiler).Compile(&c.declared), model.Root, nil)}
+		r.play(&watched{past: past, context: tree.Context{Schema: &model.Schema{}}, check: &checkState{Check: check, states: history.Past{Points: c.states}}})
+		if got := outcome(t, r); got != want {
+			t.Errorf("got %q, want %q; notes: %v", got, want, r.notes)
+		}
+	}
+}

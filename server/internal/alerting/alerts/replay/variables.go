@@ -159,6 +159,11 @@ func (r *run) play(w *watched) {
 			times = append(times, max(p.Time, r.from.UnixMilli()))
 		}
 	}
+	if w.check != nil {
+		for _, p := range w.check.states.Points {
+			times = append(times, max(p.Time, r.from.UnixMilli(), w.past.Points[0].Time))
+		}
+	}
 	slices.Sort(times)
 
 	subject := w.at.String()
@@ -202,6 +207,8 @@ func (r *run) play(w *watched) {
 		case good && w.check != nil:
 			in.Vars = w.varsAt(at)
 			r.observe(subject, now, r.checkVerdict(w.check, &in, lastGoodAt, r.machine(subject, now).Active()), in.Value)
+		case w.check != nil && w.check.endsWithItsPart() && isUnsupported(w.past, at):
+			r.observe(subject, now, inapplicable, model.Value{})
 		case good:
 			in.Vars = w.varsAt(at)
 			r.observe(subject, now, r.verdict(&in), in.Value)
