@@ -124,13 +124,13 @@ func (p position) in(values []measurement) float64 {
 // positions says which samples of a layout have the numbers of a series.
 type positions struct{ at, value, sum position }
 
-// load takes the numbers of a series from a scrape.
-func (s *series) load(shape metricShape, values []measurement) {
-	s.at = values[s.from.at].at
-	s.value = s.from.value.in(values)
-	s.sum = s.from.sum.in(values)
+// load takes the numbers of a series from a scrape: of a sample that has repeats, the newest.
+func (s *series) load(shape metricShape, values []measurement, again repeats) {
+	s.at = again.newest(s.from.at, values).at
+	s.value = again.newest(s.from.value, values).value
+	s.sum = again.newest(s.from.sum, values).value
 	for i := range s.steps {
-		s.steps[i].value = s.steps[i].from.in(values)
+		s.steps[i].value = again.newest(s.steps[i].from, values).value
 	}
 
 	if shape == shapeHistogram && len(s.steps) > 0 && math.IsNaN(s.value) {

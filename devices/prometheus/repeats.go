@@ -2,6 +2,7 @@ package prometheus
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"banyan/model"
@@ -26,6 +27,26 @@ func (r repeats) advance(positions []position) (found bool) {
 		}
 	}
 	return found
+}
+
+// newest returns the latest of a sample and its repeats. Its value is NaN if several are as late, and differ.
+func (r repeats) newest(p position, values []measurement) measurement {
+	if p == absent {
+		return measurement{value: math.NaN()}
+	}
+	latest := values[p]
+	if r == nil {
+		return latest
+	}
+	for next, found := r[p]; found; next, found = r[next] {
+		switch m := values[next]; {
+		case m.at > latest.at:
+			latest = m
+		case m.at == latest.at && m.value != latest.value:
+			latest.value = math.NaN()
+		}
+	}
+	return latest
 }
 
 // publishEarlier handles a series that occurs several times in one scrape. It considers the samples whose

@@ -235,7 +235,7 @@ func (all *scraped) find(name string) *family {
 	}
 
 	for _, s := range f.series {
-		s.load(f.shape, all.values)
+		s.load(f.shape, all.values, f.repeats)
 	}
 	return f
 }
@@ -252,9 +252,16 @@ func (all *scraped) search(name string) *family {
 		}
 	}
 	f := &family{name: name, byLabels: map[string]*series{}}
+	last := map[*series]position{}
 	for _, s := range all.byName[escaped(name)] {
 		if s.name == name || !needsUTF8(name) || !needsUTF8(s.name) {
-			f.add(s, "")
+			of := f.seriesOf(s, "")
+			if before, seen := last[of]; seen {
+				f.repeats.add(before, s.from)
+			} else {
+				of.from.value = s.from
+			}
+			last[of] = s.from
 		}
 	}
 	f.finish()

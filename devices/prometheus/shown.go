@@ -214,7 +214,7 @@ func (entry *shownSeries) readings(list []devices.Update, shape metricShape, val
 		steps = *entry.steps
 	}
 	s := series{from: entry.from, steps: steps.all}
-	s.load(shape, values)
+	s.load(shape, values, nil)
 	at := s.time(now)
 	if time.Duration(at-now) <= devices.MaxSampleAhead {
 		entry.published = at

@@ -205,3 +205,9 @@ func TestAnEmptyLabelMakesNoOtherSeries(t *testing.T) {
 		t.Error(series)
 	}
 }
+
+func TestAProfileTakesTheNewestOfSeveralSamples(t *testing.T) {
+	v, record := showProfile(t, "  a: {metric: a}\n  b: {metric: b}\n  c: {metric: c}\n  count: {metric: s_count}\n")
+	feed(t, v, record, "", "a 1 7000\na 3 9000\na 2 8000\nb 1\nb 2\nc 5\nc 5\n# TYPE s summary\ns_count 9 9000\ns_count 8 8000\n", 10)
+	expect(t, record, "a 3 good", "b "+unknown, "c 5 good", "count 9 good")
+}
