@@ -18,6 +18,7 @@ import (
 type Namer struct {
 	segments map[string]string // path segment for each name
 	taken    map[string]bool
+	keys     *rowKeys // nil unless Recall was called
 }
 
 // Segment is the segment for a name.
@@ -25,8 +26,12 @@ func (n *Namer) Segment(name string) string {
 	if s, known := n.segments[name]; known {
 		return s
 	}
+	if s, known := n.keys.segmentOf(name); known && !n.taken[s] {
+		n.assign(name, s)
+		return s
+	}
 	segment := sanitise(name)
-	for round := 1; n.taken[segment]; round++ {
+	for round := 1; n.taken[segment] || n.keys.isReserved(segment); round++ {
 		sum := sha256.Sum256(fmt.Appendf(nil, "%d %s", round, name))
 		segment = sanitise(name) + "-" + hex.EncodeToString(sum[:4])
 	}
@@ -39,6 +44,7 @@ func (n *Namer) assign(name, segment string) {
 		n.segments, n.taken = map[string]string{}, map[string]bool{}
 	}
 	n.segments[name], n.taken[segment] = segment, true
+	n.keys.add(name, segment)
 }
 
 // Forget releases the segments of all names for which keep returns false.

@@ -35,6 +35,7 @@ type Rows struct {
 	begun  bool        // the first Place has removed leftover children
 
 	dropped bool // Rename has left children to be removed
+	adopted bool // the driver knows its rows by their labels, and needs no keys
 }
 
 type placedRow struct {
@@ -103,7 +104,11 @@ func (r *Rows) Place(publish Publisher, rows []Row) ([]Publisher, error) {
 	}
 
 	r.unpack()
+	if !r.Compact && !r.adopted && r.namer.keys == nil {
+		r.namer.Recall(publish, r.Segment, r.folder, rows)
+	}
 	segments := r.assignSegments(rows)
+	r.namer.Save(publish)
 	for i, row := range rows {
 		known, there := r.placed[row.Name]
 		if digest := row.digest(); !there || known.digest != digest {
@@ -133,7 +138,9 @@ func (r *Rows) Open(publish Publisher) error {
 	if err := r.open(publish); err != nil {
 		return err
 	}
-	r.namer.Restore(r.folder)
+	if r.Compact { // the labels of such rows are their names
+		r.namer.Restore(r.folder)
+	}
 	return nil
 }
 
@@ -151,6 +158,7 @@ func (r *Rows) Adopt(publish Publisher) ([]StoredChild, error) {
 	if err := r.open(publish); err != nil {
 		return nil, err
 	}
+	r.adopted = true
 	var adopted []StoredChild
 	for _, child := range StoredChildren(r.folder) {
 		if _, twice := r.namer.segments[child.Label]; !twice {

@@ -34,12 +34,19 @@ func (g *guardedPublisher) StoredChildren() []StoredChild { return StoredChildre
 // hold would swap contexts when they appear in another order after a restart.
 func (n *Namer) Restore(p Publisher) {
 	for _, child := range StoredChildren(p) {
-		suffix, derived := strings.CutPrefix(child.Segment, sanitise(child.Label))
-		madeFromLabel := derived && (suffix == "" || len(suffix) == hashSuffixBytes)
-		if _, known := n.segments[child.Label]; known || n.taken[child.Segment] || !madeFromLabel {
-			continue
-		}
-		n.assign(child.Label, child.Segment)
+		n.reserve(child.Label, child.Segment)
+	}
+}
+
+// reserve gives a segment to a name, if it can have been made from that name and both are free.
+func (n *Namer) reserve(name, segment string) {
+	suffix, derived := strings.CutPrefix(segment, sanitise(name))
+	madeFromName := derived && (suffix == "" || len(suffix) == hashSuffixBytes)
+	_, isNamed := n.segments[name]
+	_, hasKey := n.keys.segmentOf(name)
+	isFree := !isNamed && !hasKey && !n.taken[segment]
+	if madeFromName && isFree {
+		n.assign(name, segment)
 	}
 }
 

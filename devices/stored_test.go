@@ -1,7 +1,9 @@
 package devices_test
 
 import (
+	"cmp"
 	"context"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -59,4 +61,47 @@ func TestSubscribedValuesAreStaleAfterNewSettings(t *testing.T) {
 			t.Error(err)
 		}
 	})
+}
+
+// TestRowsKeepTheirKeys lists rows as NAME=LABEL. Each step is a new run of the device.
+func TestRowsKeepTheirKeys(t *testing.T) {
+	for name, steps := range map[string][]string{
+		"another order":        {"мясо=Meat овощи=Greens", "овощи=Greens мясо=Meat"},
+		"new labels":           {"мясо=A овощи=B", "овощи=A мясо=B"},
+		"equal labels":         {"a/b=X a?b=X a-b=X", "a-b=X a?b=X a/b=X"},
+		"a successor":          {"мясо=Meat", "a=A", "рыба=Fish", "рыба=Fish мясо=Meat"},
+		"an altered newcomer":  {"a-b=A", "a/b=B a-b=A"},
+		"stored without a key": {"!unnamed-0a1b2c3d=овощи=Greens !unnamed=мясо=Meat", "овощи=Greens мясо=Meat", "овощи=A мясо=B"},
+	} {
+		record, owners := devicetest.NewRecorder(devices.FolderSchema), map[string]string{}
+		segments := map[string]string{}
+		note := func(row, segment string) {
+			if cmp.Or(segments[row], segment) != segment || cmp.Or(owners[segment], row) != row {
+				t.Errorf("%s: %s has %s, after %v", name, row, segment, segments)
+			}
+			segments[row], owners[segment] = segment, row
+		}
+		for _, step := range steps {
+			rows, list := devices.Rows{Segment: "stores", Label: "Stores"}, []devices.Row{}
+			for text := range strings.FieldsSeq(step) {
+				parts := strings.Split(text, "=")
+				if segment, isOld := strings.CutPrefix(parts[0], "!"); isOld {
+					folder, _ := record.Child(rows.Segment, rows.Label, devices.FolderSchema)
+					_, _ = folder.Child(segment, parts[2], devices.FolderSchema)
+					note(parts[1], segment)
+				} else {
+					list = append(list, devices.Row{Name: parts[0], Label: parts[1], Schema: devices.FolderSchema})
+				}
+			}
+			if len(list) == 0 {
+				continue
+			}
+			if _, err := rows.Place(record, list); err != nil {
+				t.Fatal(err)
+			}
+			for _, row := range list {
+				note(row.Name, rows.SegmentOf(row.Name))
+			}
+		}
+	}
 }

@@ -53,6 +53,7 @@ func (d *device) connect(ctx context.Context, out publisher) (*session, error) {
 	if err := d.restore(ctx, out); err != nil {
 		return nil, err
 	}
+	d.restoreTwins(out)
 
 	configured, err := resolve(ctx, d.address)
 	if err != nil {
@@ -205,7 +206,8 @@ func (d *device) tryAddress(ctx context.Context, address client.Address, configu
 
 	moved := address.IP != home
 	elsewhere := fmt.Errorf("a device with instance %d is at %s: if it is the right one, set address to it", d.instance, address.IP)
-	if moved && (!d.follow || d.driver.isClaimed(claim{d.instance, address.IP})) {
+	isAnother := d.driver.isClaimed(claim{d.instance, address.IP}) || d.isTwin(address.IP)
+	if moved && (!d.follow || isAnother) {
 		return nil, elsewhere
 	}
 

@@ -212,3 +212,24 @@ func TestAnswersFromAnotherPort(t *testing.T) {
 		s.monitor(airHandler(simulated.Options{})).shows("analog-input-1:value 21.3")
 	})
 }
+
+// TestTwinThatAnsweredBesideTheDeviceIsNotFollowed has two controllers with the same identity.
+func TestTwinThatAnsweredBesideTheDeviceIsNotFollowed(t *testing.T) {
+	inSite(t, func(s *site) {
+		twin := airHandler(simulated.Options{})
+		twin.Set(supply, wire.PresentValue, wire.Real(99))
+		stop := s.serve("10.0.0.5", simulated.Server{Direct: airHandler(simulated.Options{})})
+		r := s.start()
+		pass(time.Minute)
+
+		s.serve("10.0.0.6", simulated.Server{Direct: twin})
+		searcher := s.start("address=10.0.0.9") // its Who-Is makes both announce themselves
+		pass(time.Minute)
+		searcher.stop()
+		r.stop()
+		stop()
+		r.resume()
+		pass(5 * time.Minute)
+		r.shows("analog-input-1:value 21.3 bad/no-response", "last_error ~is at 10.0.0.6")
+	})
+}

@@ -65,7 +65,8 @@ type device struct {
 	heartbeat    heartbeat
 	lastPoll     time.Time     // when the last successful one began
 	interval     time.Duration // that of the last poll
-	lastHeard    time.Time     // when the last heartbeat or value arrived
+	twins        twins
+	lastHeard    time.Time // when the last heartbeat or value arrived
 	nextAgeCheck time.Time
 	catalog
 	alarms     alarmTable
@@ -200,6 +201,7 @@ func (d *device) handleNotices(ctx context.Context, out publisher) time.Duration
 	for len(d.inbox) > 0 && ctx.Err() == nil {
 		switch n := <-d.inbox; n.Service {
 		case wire.IAm:
+			d.noteAnnouncement(n.From.IP)
 			if !d.binding.announced.Swap(true) && d.currentSession() == nil {
 				devices.PollSoon(ctx)
 			}

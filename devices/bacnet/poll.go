@@ -56,6 +56,7 @@ func (d *device) poll(ctx context.Context, out publisher, s *session, interval t
 	if err != nil {
 		return err
 	}
+	d.confirmTwin(out, s, began)
 
 	var all, first bool
 	d.locked(func() {

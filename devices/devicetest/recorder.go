@@ -2,6 +2,7 @@ package devicetest
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"reflect"
@@ -32,6 +33,7 @@ type Recorder struct {
 	children map[string]*Recorder
 	events   []model.Event
 	mark     []byte
+	notes    map[string][]byte
 	refuse   error
 	readings []devices.Reading
 	stalled  chan struct{}
@@ -208,6 +210,26 @@ func (r *Recorder) StoredChildren() []devices.StoredChild {
 		list = append(list, devices.StoredChild{Segment: segment, Label: child.label, Schema: child.schema})
 	}
 	return list
+}
+
+// ReadNote implements devices.NoteKeeper.
+func (r *Recorder) ReadNote(name string, into any) {
+	defer r.lock()()
+	if text := r.notes[name]; text != nil && json.Unmarshal(text, into) != nil {
+		r.complain("the note %s cannot be read: %s", name, text)
+	}
+}
+
+// WriteNote implements devices.NoteKeeper.
+func (r *Recorder) WriteNote(name string, value any) {
+	defer r.lock()()
+	if r.notes == nil {
+		r.notes = map[string][]byte{}
+	}
+	var err error
+	if r.notes[name], err = json.Marshal(value); err != nil {
+		r.complain("the note %s cannot be written: %v", name, err)
+	}
 }
 
 // Keep removes children.

@@ -109,7 +109,7 @@ func TestShare(t *testing.T) {
 	}
 }
 
-// TestThingsComeAndGo: names that give the same segment, one that disappears, and one that takes the segment that became free.
+// TestThingsComeAndGo: names that give the same segment, one that disappears, and one that must not take its segment.
 func TestThingsComeAndGo(t *testing.T) {
 	var names []string
 	f := &componentFolder{Rows: devices.Rows{Segment: "disks", Label: "Disks"}, schema: diskSchema, read: func(context.Context) ([]component, error) {
@@ -135,13 +135,13 @@ func TestThingsComeAndGo(t *testing.T) {
 	if got := poll("/a/b", "/", "/a_b", "/b-a"); len(got) != 4 {
 		t.Errorf("children %v", got)
 	}
-	if got := poll("/b/a"); len(got) != 1 || record.At("disks", "b-a").Label() != "/b/a" {
-		t.Errorf("a new thing in the place of an old one: children %v", got)
+	if got := poll("/b/a"); len(got) != 1 || got[0] == "b-a" || record.At("disks", got[0]).Label() != "/b/a" {
+		t.Errorf("a new thing with the name of an old one: children %v", got)
 	}
 	if got := poll("/"); len(got) != 1 {
 		t.Errorf("children %v", got)
 	}
-	if got := poll("/", "/a/b"); len(got) != 2 || record.At("disks", "a-b").Label() != "/a/b" {
+	if got := poll("/", "/a/b"); len(got) != 2 || got[0] == "a-b" || record.At("disks", got[0]).Label() != "/a/b" {
 		t.Errorf("children %v", got)
 	}
 	if got := poll(); len(got) != 0 {

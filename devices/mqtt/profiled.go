@@ -205,7 +205,7 @@ func (v *profiled) place(r *row) error {
 	}
 	if v.namers[r.table] == nil {
 		v.namers[r.table] = &devices.Namer{}
-		v.namers[r.table].Restore(folder)
+		v.namers[r.table].Recall(v.to, table.name, folder, nil)
 	}
 	r.segment = v.namers[r.table].Segment(r.name)
 	label := r.label
@@ -259,4 +259,9 @@ func (v *profiled) expired(publish devices.Publisher, now model.Time) {
 
 func (v *profiled) connected(func(outgoing)) {}
 
-func (v *profiled) tick(now time.Time, _ func(outgoing)) { v.expired(v.to, model.TimeOf(now)) }
+func (v *profiled) tick(now time.Time, _ func(outgoing)) {
+	v.expired(v.to, model.TimeOf(now))
+	for _, namer := range v.namers {
+		namer.Save(v.to)
+	}
+}

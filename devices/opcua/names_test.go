@@ -141,3 +141,24 @@ func TestFullPageFitsASchema(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestNewNodeDoesNotTakeTheNameOfARemovedOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &fake{values: map[string]any{"Line/Speed": 6.5, "T": 21.5}}
+		r := f.start(t, "")
+		f.change(func() { f.loading = true })
+		time.Sleep(3 * removeAfter)
+		if _, there := r.All()["Objects:T"]; there {
+			t.Fatal("the missing node was not removed")
+		}
+
+		f.locked(func() {
+			f.namespaces = []string{"ua", "urn:other", "urn:plant"}
+			f.twins = []string{"urn:other"}
+		})
+		restart(t, r, "")
+		devicetest.Await(t, r.Recorder, "Objects/"+mapping.Name("Line ns=2;s=Line")+":Speed 950 good", "Objects:"+mapping.Name("T ns=2;s=T")+" 950 good")
+		f.change(func() { f.loading = false })
+		devicetest.Await(t, r.Recorder, "Objects/Line:Speed 6.5 good", "Objects:T 21.5 good")
+	})
+}

@@ -28,6 +28,7 @@ const (
 type layout struct {
 	schemas map[string]*model.Schema // by path; the node caches schemas by pointer
 	missing map[string]time.Time     // when each missing node was first missed, by path or address
+	former  *formerNames             // nil until it has been read
 }
 
 // placement merges one discovery into the tree. A variable keeps its address when others come or go.
@@ -40,13 +41,16 @@ type placement struct {
 }
 
 // retains reports whether a child or variable that discovery did not find stays in the tree for now.
-func (p *placement) retains(in *object, address string) bool {
+// name begins with its separator.
+func (p *placement) retains(in *object, name, owner string) bool {
 	if !in.incomplete.none() {
 		return true
 	}
 
+	address := in.path + name
 	since := cmp.Or(p.before.missing[address], time.Now())
 	if time.Since(since) >= removeAfter {
+		p.after.former.add(in.path, name, owner)
 		return false
 	}
 	p.after.missing[address] = since
@@ -65,6 +69,7 @@ func (p *placement) assignNames(o *object, children []devices.StoredChild, pages
 			owners[ofVariable+v.Name] = v.Description
 		}
 	}
+	p.after.former.reserve(o.path, owners)
 	p.resolver.assignNames(o.claims, owners)
 
 	for _, failed := range o.unbrowsed {
@@ -87,7 +92,7 @@ func (p *placement) placeChildren(o *object, to devices.Publisher, keep []string
 			continue
 		}
 		stored[child.Segment] = child.Schema
-		if !found[child.Segment] && p.retains(o, o.path+"/"+child.Segment) {
+		if !found[child.Segment] && p.retains(o, ofObject+child.Segment, ownerOf(child.Schema)) {
 			missing := o.add(child.Segment, child.Label)
 			missing.owner = ownerOf(child.Schema)
 			missing.incomplete = cmp.Or(o.incomplete, faultGone)
@@ -213,7 +218,7 @@ func (p *placement) paginate(o *object, before map[int][]model.Variable) map[int
 				it.inherit(v)
 				pages[i] = append(pages[i], it)
 				delete(unplaced, v.Name)
-			} else if p.retains(o, o.path+":"+v.Name) {
+			} else if p.retains(o, ofVariable+v.Name, v.Description) {
 				pages[i] = append(pages[i], &item{point: pointOf(v), nodeText: v.Description, absent: cmp.Or(o.incomplete, faultGone)})
 			}
 		}

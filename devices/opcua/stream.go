@@ -196,7 +196,14 @@ func (st *stream) place(found *discovery) error {
 		return nil
 	}
 
-	p := &placement{resolver: found.resolver, previous: st.items, before: st.device.layout, after: layout{map[string]*model.Schema{}, map[string]time.Time{}}}
+	if st.device.layout.former == nil {
+		st.device.layout.former = readFormerNames(st.publish)
+	}
+	former := st.device.layout.former
+	defer former.save(st.publish)
+
+	p := &placement{resolver: found.resolver, previous: st.items, before: st.device.layout}
+	p.after = layout{map[string]*model.Schema{}, map[string]time.Time{}, former}
 	p.assignNames(&found.top, storedChildren(st.publish), nil)
 	if err := p.placeChildren(&found.top, st.publish, nil); err != nil {
 		maps.Copy(st.device.layout.schemas, p.after.schemas)

@@ -10,6 +10,12 @@ const tickWrap = 1 << 32
 // minSlack is the smallest difference between a device's clock and ours that indicates a restart.
 const minSlack = 30 * time.Second
 
+// sameBoot is how far two times of one boot may differ, since the clocks drift apart.
+const sameBoot = 2 * time.Minute
+
+// noteBoot is the name of the note with the device's boot time.
+const noteBoot = "boot"
+
 // clock tracks a device's uptime across wraps, and detects restarts.
 type clock struct {
 	known    bool
@@ -18,6 +24,10 @@ type clock struct {
 	boots    int64     // snmpEngineBoots; 0 if not reported
 	restarts int64
 	boot     time.Time // when the device, or its agent, started
+
+	noted     time.Time // the stored boot, at first from an earlier run of the node
+	notedAt   time.Time
+	continued bool // the device has not restarted since that run
 }
 
 // moment is an instant by both our clock and the device's. restart counts the device's restarts;
@@ -35,7 +45,7 @@ func (c *clock) observe(low uint32, engineTime, engineBoots int64, wall time.Tim
 	ticks := uint64(low)
 	switch {
 	case !c.known:
-		ticks += wrapsIn(low, engineTime)
+		ticks = c.resume(low, ticks+wrapsIn(low, engineTime), wall)
 	case engineBoots > 0 && c.boots > 0 && engineBoots != c.boots, c.fellBehind(low, wall):
 		restarted = true
 		c.restarts++
@@ -51,6 +61,22 @@ func (c *clock) observe(low uint32, engineTime, engineBoots int64, wall time.Tim
 		c.boot = boot // ignore small differences, or the boot time would jitter with every poll
 	}
 	return restarted
+}
+
+// resume returns the first uptime of this run. If the device has run on since the noted boot, that
+// tells how often its uptime has wrapped.
+func (c *clock) resume(low uint32, ticks uint64, wall time.Time) uint64 {
+	if c.noted.IsZero() || wall.Before(c.noted) {
+		return ticks
+	}
+	expected := wall.Sub(c.noted)
+	wraps := max(0, (expected-tickDuration(uint64(low))+sameBoot)/tickDuration(tickWrap))
+	resumed := uint64(wraps)*tickWrap + uint64(low)
+	c.continued = (tickDuration(resumed) - expected).Abs() <= sameBoot
+	if c.continued {
+		return max(ticks, resumed)
+	}
+	return ticks
 }
 
 // fellBehind reports whether an uptime is lower than the elapsed time implies. Neither a frozen clock

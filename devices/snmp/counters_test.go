@@ -295,3 +295,68 @@ func TestRatesAreNeverAbsurd(t *testing.T) {
 		}
 	})
 }
+
+func TestCounterThatFallsNearItsEnd(t *testing.T) {
+	const end = math.MaxUint32
+	for name, c := range map[string]struct {
+		readings []uint64 // ten seconds apart
+		want     model.Quality
+	}{
+		"a slow one is reset":         {[]uint64{end - 16e6, end - 16e6 + 100, 50}, qualityRange},
+		"an idle one is reset":        {[]uint64{end - 16e6, end - 16e6, 0}, qualityRange},
+		"a slow one wraps":            {[]uint64{end - 150, end - 50, 50}, model.QualityGood},
+		"a busy one wraps":            {[]uint64{end - 1500e6, end - 500e6, 500e6}, model.QualityGood},
+		"one wraps in its next burst": {[]uint64{end - 30e6, end - 10e6, end - 10e6, 5e6}, model.QualityGood},
+	} {
+		var k counter
+		var got model.Quality
+		for i, n := range c.readings {
+			_, got = k.next(reading{form: counter32, number: n}, &moment{wall: time.Unix(int64(10*i), 0)}, 0)
+		}
+		if got != c.want {
+			t.Errorf("%s: the rate is %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+// restartNode replaces the device by a new one with the same context.
+func (w *world) restartNode(t *testing.T) {
+	w.d = generic(t, w.agent, nil)
+	w.d.session.now = func() time.Time { return w.wall }
+}
+
+func TestUptimeWrapsWhileTheNodeIsStopped(t *testing.T) {
+	w := newWorld(t, tickWrap-500, port(0, 1e9)...)
+	w.pass(time.Minute)
+	w.restartNode(t)
+	w.poll(t)
+	if got, want := w.record.Named("uptime").Value.Duration(), tickDuration(tickWrap+5500); got != want {
+		t.Errorf("after a wrap the uptime is %s, want %s", got, want)
+	}
+
+	w.pass(time.Hour)
+	w.restartedFor(300)
+	w.restartNode(t)
+	w.poll(t)
+	if got := w.record.Named("uptime").Value.Duration(); got != 3*time.Second {
+		t.Errorf("after a reboot the uptime is %s", got)
+	}
+}
+
+func TestFlapsOutlastARestartOfTheNode(t *testing.T) {
+	const operStatus = "1.3.6.1.2.1.2.2.1.8.1"
+	w := newWorld(t, 100_000, append(port(0, 1e9), number(operStatus, 1))...)
+	changesAfter := func(d time.Duration, status int) int64 {
+		w.pass(d)
+		w.put(number(operStatus, status))
+		w.poll(t)
+		return w.record.At("interfaces", "port").Named("recent_changes").Value.Int64()
+	}
+	changesAfter(time.Minute, 2)
+	changesAfter(time.Minute, 1)
+	w.restartNode(t)
+	got := [...]int64{changesAfter(time.Minute, 1), changesAfter(time.Minute, 2), changesAfter(flapWindow, 2)}
+	if got != [...]int64{2, 3, 0} {
+		t.Errorf("the changes are %v", got)
+	}
+}

@@ -195,7 +195,7 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	if err := d.session.getAny(ctx, p.objects, d.answers); err != nil {
 		return err
 	}
-	now := d.observe()
+	now := d.observe(publish)
 	if d.dueToDetect() {
 		if err := d.detectProfiles(ctx); err != nil {
 			return err
@@ -241,7 +241,7 @@ func (d *device) replan(p *plan) error {
 }
 
 // observe updates the device's clock from this poll's answers.
-func (d *device) observe() *moment {
+func (d *device) observe(notes devices.Publisher) *moment {
 	wall := d.session.now()
 	uptime := d.answers[objectUptime]
 	if uptime.form != ticks {
@@ -249,11 +249,23 @@ func (d *device) observe() *moment {
 	}
 	engineTime, _ := d.answers[objectEngineTime].signed()
 	engineBoots, _ := d.answers[objectEngineBoots].signed()
+	if !d.clock.known {
+		devices.ReadNote(notes, noteBoot, &d.clock.noted)
+	}
 	if d.clock.observe(uint32(uptime.number), engineTime, engineBoots, wall) {
 		for _, t := range d.tables {
 			t.requestAllColumns()
 		}
 		d.restarted = true
+		d.clock.notedAt = time.Time{}
+	}
+
+	// The boot time of a device whose clock stands still changes with each poll.
+	hasDrifted := d.clock.boot.Sub(d.clock.noted).Abs() > sameBoot/2
+	if hasDrifted && wall.Sub(d.clock.notedAt) >= 6*time.Hour {
+		d.clock.noted = d.clock.boot
+		d.clock.notedAt = wall
+		devices.WriteNote(notes, noteBoot, d.clock.boot)
 	}
 	return d.clock.at(uptime, wall)
 }

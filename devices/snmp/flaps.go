@@ -18,6 +18,7 @@ type flaps struct {
 	at      *moment // time of the previous reading; nil if there is none
 	up      bool
 	changes []model.Time
+	unsaved bool // changes has grown since it was stored
 }
 
 // add appends recent_changes to the updates of a port. Shutting the port down, or restarting the
@@ -30,12 +31,15 @@ func (f *flaps) add(batch []devices.Update, now *moment) []devices.Update {
 		return append(batch, devices.Update{Variable: ifColumns.changes, Quality: oper.Quality, Source: at})
 	}
 	switch {
-	case f.at == nil || f.at.restart != now.restart || batch[ifColumns.admin].Value.Text() == "down":
+	case f.at != nil && f.at.restart != now.restart, batch[ifColumns.admin].Value.Text() == "down":
 		f.changes = nil
+	case f.at == nil: // it may have changes from before the node's start
 	case up != f.up:
 		f.changes = append(f.changes, at)
+		f.unsaved = true
 	case last.Quality == model.QualityGood && changedBetween(last.Value.Duration(), f.at, now):
 		f.changes = append(f.changes, at, at) // it changed, and changed back
+		f.unsaved = true
 	}
 	f.at, f.up = now, up
 	f.changes = slices.DeleteFunc(f.changes, func(t model.Time) bool { return now.wall.Sub(t.Std()) >= flapWindow })

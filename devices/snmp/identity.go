@@ -1,6 +1,7 @@
 package snmp
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -8,24 +9,60 @@ import (
 
 	"banyan/devices"
 	"banyan/internal/text/lazyregexp"
+	"banyan/model"
 )
 
 // part is the physical or logical component behind a table row, such as a port or a fan. It keeps
 // its child context even when the device changes the row's index or name.
 type part struct {
-	index string // empty if unknown, as for most parts restored after a restart of the node
+	index string // empty if unknown, as for most parts if the device restarted while the node was stopped
 	name  string // the name that the device reports
 	label string // the name, with the index appended if another row has the same name
 	row   *row   // nil for a part restored after a restart of the node
 
-	lost time.Time // when the device stopped listing it; see missingParts
+	noted *notedRow // of a restored part, if the device has not restarted since
+	lost  time.Time // when the device stopped listing it; see missingParts
 }
+
+// hasTrueIndex reports whether the index was read from the device, and is not a guess from the label.
+func (p *part) hasTrueIndex() bool { return p.row != nil || p.noted != nil }
 
 // indexSuffix matches what is appended to tell two rows with one name apart.
 var indexSuffix = lazyregexp.New(`^(.+) \(([0-9.]+)\)$`)
 
-// storedPart restores a part from its child context, after a restart of the node.
-func storedPart(child devices.StoredChild) part {
+// notedRow is what is stored of a row beside its child context. A table's note has them by label.
+type notedRow struct {
+	Index string       `json:"index"`
+	Name  string       `json:"name,omitempty"` // if it is not the label
+	Flaps []model.Time `json:"flaps,omitempty"`
+}
+
+func (t *tableState) noteName() string { return "indexes of " + t.declared.Name }
+
+// noteRows stores the indexes and flaps of the rows, if they have changed.
+func (t *tableState) noteRows(notes devices.Publisher) {
+	if !t.unnoted && !slices.ContainsFunc(t.parts, func(p part) bool { return p.row.flaps.unsaved }) {
+		return
+	}
+
+	t.unnoted = false
+	rows := make(map[string]notedRow, len(t.parts))
+	for _, p := range t.parts {
+		noted := notedRow{Index: p.index, Flaps: p.row.flaps.changes}
+		if p.name != p.label {
+			noted.Name = p.name
+		}
+		rows[p.label] = noted
+		p.row.flaps.unsaved = false
+	}
+	devices.WriteNote(notes, t.noteName(), rows)
+}
+
+// storedPart restores a part from its child context, after a restart of the node. noted may be nil.
+func storedPart(child devices.StoredChild, noted *notedRow) part {
+	if noted != nil {
+		return part{index: noted.Index, name: cmp.Or(noted.Name, child.Label), label: child.Label, noted: noted}
+	}
 	if m := indexSuffix.FindStringSubmatch(child.Label); m != nil {
 		return part{index: m[2], name: m[1], label: child.Label}
 	}
@@ -57,8 +94,12 @@ func (t *tableState) matchParts(d *device, to devices.Publisher) error {
 			return err
 		}
 		t.children, t.shown = children, true
+		var noted map[string]*notedRow
+		if t.clock.continued && t.clock.restarts == 0 {
+			devices.ReadNote(to, t.noteName(), &noted)
+		}
 		for _, child := range stored {
-			before = append(before, storedPart(child))
+			before = append(before, storedPart(child, noted[child.Label]))
 		}
 	}
 
@@ -84,6 +125,9 @@ func (t *tableState) matchParts(d *device, to devices.Publisher) error {
 		if was == nil || was.row != p.row {
 			p.row.counters, p.row.flaps = nil, flaps{} // they may be those of the part that had this index
 		}
+		if was != nil && was.noted != nil {
+			p.row.flaps.changes = was.noted.Flaps
+		}
 	}
 
 	t.keepMissing(d, &m, taken)
@@ -91,6 +135,7 @@ func (t *tableState) matchParts(d *device, to devices.Publisher) error {
 		names[p.label] = p.label
 	}
 	t.parts, t.moved = now, true
+	t.unnoted = true
 	if t.children != nil {
 		t.children.Rename(names)
 	}
@@ -212,7 +257,7 @@ func (m *matching) pairLabels() {
 // renumbered reports whether a part has been found at another index.
 func (m *matching) renumbered() bool {
 	for i, p := range m.was {
-		if p != nil && p.row != nil && p.index != m.now[i].index {
+		if p != nil && p.hasTrueIndex() && p.index != m.now[i].index {
 			return true
 		}
 	}
@@ -222,8 +267,8 @@ func (m *matching) renumbered() bool {
 // namesCompatible reports whether two names at the same index can belong to one part. "Disk 1" and
 // "Disk 2" cannot.
 func (m *matching) namesCompatible(a, b *part) bool {
-	if a.row == nil {
-		return false // its index is a guess
+	if !a.hasTrueIndex() {
+		return false
 	}
 	if a.name == a.index || b.name == b.index {
 		return m.hardware // it had no name, as an empty bay may

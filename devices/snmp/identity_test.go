@@ -40,20 +40,23 @@ func TestRowsKeepTheirIdentity(t *testing.T) {
 		sensors bool
 		steps   []string
 	}{
-		"state":               {true, []string{"1=1=SW#1, Sensor#1, GREEN|2=2=SW#2, Sensor#1, GREEN", "1=1=SW#1, Sensor#1, RED|2=2=SW#2, Sensor#1, YELLOW"}},
-		"state, node restart": {true, []string{"1=1=Sensor#1, GREEN", "1=1=Sensor#1, YELLOW", "node", "1=1=Sensor#1, YELLOW", "node", "1=1=Sensor#1, RED"}},
-		"state, renumbered":   {true, []string{"1=1=Sw1, PS1 Normal|2=2=Sw1, PS2 Normal", "device", "1=2=Sw1, PS2 Faulty|2=1=Sw1, PS1 Not Present"}},
-		"both restart":        {false, []string{"1=1=PS1 Normal|2=2=PS2 Normal", "node", "device", "1=2=PS2 Faulty|2=1=PS1 Faulty"}},
-		"swapped":             {false, []string{"1=1=red|2=2=green", "1=2=green|2=1=red"}},
-		"shifted":             {true, []string{"1=1=Inlet|2=2=Outlet", "1=3=CPU|2=1=Inlet|3=2=Outlet"}},
-		"shifted, one gone":   {true, []string{"1=1=Inlet|2=2=Outlet", "1=3=CPU|3=2=Outlet"}},
-		"twins":               {true, []string{"1=1=Fan OK|2=2=Fan OK", "1=1=Fan failed|2=2=Fan OK", "node", "1=1=Fan OK|2=2=Fan failed", "2=2=Fan OK"}},
-		"sensor reworded":     {true, []string{"1=1=CPU", "1=1=Processor", "1=1=", "1=1=Processor"}},
-		"volume relabelled":   {false, []string{`1=1=E:\ Label:old`, `1=1=E:\ Label:new`}},
-		"index reused":        {false, []string{"1=1=/mnt/a|2=2=Disk 1", "1=3=/mnt/b|2=4=Disk 2"}},
-		"replaced at reboot":  {true, []string{"1=1=Inlet", "device", "1=2=Outlet"}},
-		"first label reused":  {true, []string{"1=1=CPU", "1=1=Processor", "1=1=Processor|2=2=CPU", "node", "1=1=Processor|2=2=CPU"}},
-		"brackets":            {false, []string{"5=1=Bay (1)|6=2=Bay (2)", "node", "1=2=Bay (2)|2=1=Bay (1)"}},
+		"state":                  {true, []string{"1=1=SW#1, Sensor#1, GREEN|2=2=SW#2, Sensor#1, GREEN", "1=1=SW#1, Sensor#1, RED|2=2=SW#2, Sensor#1, YELLOW"}},
+		"state, node restart":    {true, []string{"1=1=Sensor#1, GREEN", "1=1=Sensor#1, YELLOW", "node", "1=1=Sensor#1, YELLOW", "node", "1=1=Sensor#1, RED"}},
+		"state, renumbered":      {true, []string{"1=1=Sw1, PS1 Normal|2=2=Sw1, PS2 Normal", "device", "1=2=Sw1, PS2 Faulty|2=1=Sw1, PS1 Not Present"}},
+		"both restart":           {false, []string{"1=1=PS1 Normal|2=2=PS2 Normal", "node", "device", "1=2=PS2 Faulty|2=1=PS1 Faulty"}},
+		"swapped":                {false, []string{"1=1=red|2=2=green", "1=2=green|2=1=red"}},
+		"shifted":                {true, []string{"1=1=Inlet|2=2=Outlet", "1=3=CPU|2=1=Inlet|3=2=Outlet"}},
+		"shifted, one gone":      {true, []string{"1=1=Inlet|2=2=Outlet", "1=3=CPU|3=2=Outlet"}},
+		"twins":                  {true, []string{"1=1=Fan OK|2=2=Fan OK", "1=1=Fan failed|2=2=Fan OK", "node", "1=1=Fan OK|2=2=Fan failed", "2=2=Fan OK"}},
+		"sensor reworded":        {true, []string{"1=1=CPU", "1=1=Processor", "1=1=", "1=1=Processor"}},
+		"volume relabelled":      {false, []string{`1=1=E:\ Label:old`, `1=1=E:\ Label:new`}},
+		"index reused":           {false, []string{"1=1=/mnt/a|2=2=Disk 1", "1=3=/mnt/b|2=4=Disk 2"}},
+		"replaced at reboot":     {true, []string{"1=1=Inlet", "device", "1=2=Outlet"}},
+		"first label reused":     {true, []string{"1=1=CPU", "1=1=Processor", "1=1=Processor|2=2=CPU", "node", "1=1=Processor|2=2=CPU"}},
+		"renamed while stopped":  {true, []string{"1=1=CPU|2=2=Inlet", "node", "1=1=Processor|2=2=Air"}},
+		"replaced while stopped": {true, []string{"1=1=Inlet", "node", "device", "1=2=Outlet"}},
+		"shifted while stopped":  {true, []string{"1=1=Inlet|2=2=Outlet", "node", "1=3=CPU|3=2=Outlet"}},
+		"brackets":               {false, []string{"5=1=Bay (1)|6=2=Bay (2)", "node", "1=2=Bay (2)|2=1=Bay (1)"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			profile := partProfile

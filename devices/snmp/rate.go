@@ -17,6 +17,7 @@ type counter struct {
 	at      *moment
 	started bool
 	rate    float64
+	peak    float64 // the highest good rate
 	quality model.Quality
 	rated   bool // rate and quality are valid
 	which   int  // which of the point's OIDs was read
@@ -67,14 +68,18 @@ func (c *counter) next(r reading, at *moment, maxRate float64) (rate float64, qu
 	if r.number < before.value && !before.nearWrap(passed) {
 		c.quality = qualityRange // it may have been reset
 	}
+	if c.quality == model.QualityGood {
+		c.peak = max(c.peak, rate)
+	}
 	return c.last()
 }
 
-// nearWrap reports whether a 32-bit counter is almost at its maximum, or would reach it in the given
-// time at four times its last rate.
+// nearWrap reports whether a 32-bit counter would reach its maximum in the given time at four times its
+// last rate. If it is almost there, a burst like an earlier one will do, or any rate while none is known.
 func (c *counter) nearWrap(seconds float64) bool {
 	left := float64(math.MaxUint32 - uint32(c.value))
-	return left < 1<<24 || c.rated && left < 4*c.rate*seconds
+	burstFits := !c.rated || left < c.peak*seconds
+	return left < 1<<24 && burstFits || c.rated && left < 4*c.rate*seconds
 }
 
 func (c *counter) last() (float64, model.Quality) {

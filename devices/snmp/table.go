@@ -29,6 +29,7 @@ type tableState struct {
 	statics  *staticCache // nil if no column is static
 	parts    []part       // the rows that have children
 	restarts int64        // the device's restarts when they were last identified
+	unnoted  bool         // parts has changed since it was stored
 
 	scratch       *scratch // set while the table is read
 	clock         *clock
@@ -314,6 +315,7 @@ func (t *tableState) publish(d *device, to devices.Publisher) error {
 	for n, p := range t.missing.parts {
 		children[i+n].Publish(t.missingBatch(p, d.session.now()))
 	}
+	t.noteRows(to)
 	return nil
 }
 

@@ -80,7 +80,7 @@ func (t *tableState) restoreExpected(d *device, publish devices.Publisher) error
 		for _, child := range devices.StoredChildren(folder) {
 			name := child.Label
 			if !t.vanishing.indexed {
-				name = storedPart(child).name
+				name = storedPart(child, nil).name
 			}
 			// A label that is not ASCII may have been converted from what the index has.
 			converted := t.vanishing.indexed && strings.ContainsFunc(name, func(r rune) bool { return r > '~' })
