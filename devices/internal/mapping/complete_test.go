@@ -42,3 +42,11 @@ func TestCompleteMessages(t *testing.T) {
 		t.Errorf("complete: true gives %v", err)
 	}
 }
+
+func TestPathWithSeveralMatches(t *testing.T) {
+	withView(t, "", "points:\n  a: {path: \"$.all[?@.type=='t'].v\"}\n", func(t *testing.T, v *View, r *devicetest.Recorder) {
+		take(t, v, r, `{"all":[{"type":"t","v":-18},{"type":"h","v":40}]}`, "", "a -18 good")
+		take(t, v, r, `{"all":[{"type":"t","v":-25},{"type":"t","v":4}]}`, "several different values", "a - bad/device-error")
+		take(t, v, r, `{"all":[{"type":"t","v":4},{"type":"t","v":4}]}`, "", "a 4 good")
+	})
+}

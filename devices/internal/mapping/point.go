@@ -5,6 +5,7 @@ package mapping
 import (
 	"encoding/json"
 	"math"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -65,6 +66,9 @@ func (p *Point) Problem(c *Content) error {
 	if p.isAmbiguous(c) {
 		return model.Errorf(model.KindInvalid, "several series match the point %s: add tags to its series", p.Name)
 	}
+	if parsed, err := c.json(); err == nil && p.Path != nil && disagree(p.Path.Select(parsed)) {
+		return model.Errorf(model.KindInvalid, "the path of the point %s matches several different values: narrow its filter", p.Name)
+	}
 	return model.Errorf(model.KindInvalid, "the message has no valid %s for the point %s", p.Type, p.Name)
 }
 
@@ -96,10 +100,15 @@ func (p *Point) find(c *Content) (string, bool) {
 		return "", false
 	}
 	nodes := p.Path.Select(parsed)
-	if len(nodes) == 0 {
+	if len(nodes) == 0 || disagree(nodes) {
 		return "", false
 	}
 	return TextOf(nodes[0])
+}
+
+// disagree reports whether a path has matched different values, so that none of them is the point's.
+func disagree(nodes []any) bool {
+	return len(nodes) > 1 && slices.ContainsFunc(nodes[1:], func(node any) bool { return !reflect.DeepEqual(node, nodes[0]) })
 }
 
 // TextOf returns the text of a decoded JSON value. null has none.
