@@ -113,7 +113,7 @@ func (f *Feed) runOf(s *trackedSeries, points []archive.Point) Run {
 	if !key.IsCopy() {
 		points = f.moveFailoverGap(points)
 	}
-	return Run{Address: key.Address, Type: key.Type, Unit: s.variable().Unit, Node: f.Owner(&s.context.Context).Name, Own: !key.IsCopy(), Points: points}
+	return Run{Address: key.Address, Type: key.Type, Unit: s.variable().Unit, Node: f.Owner(&s.context.Context).Name, Own: !key.IsCopy(), Points: withoutRepeats(points)}
 }
 
 // moveFailoverGap moves a failover gap to just after the samples that the former leader has sent
@@ -153,7 +153,7 @@ func (f *Feed) take(ctx context.Context, pages []page) error {
 		run := f.runOf(p.trackedSeries, p.outgoing())
 		run.Expired = expired
 		if expired != 0 {
-			run.Points = p.points
+			run.Points = withoutRepeats(p.points)
 		}
 		runs = append(runs, run)
 		series = append(series, p.trackedSeries)

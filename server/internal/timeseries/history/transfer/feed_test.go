@@ -6,6 +6,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive"
+	"banyan/server/internal/timeseries/history/archive/codec"
 	"banyan/server/internal/timeseries/history/archive/runs"
 )
 
@@ -30,5 +31,20 @@ func TestGapOfAFailoverCoversNothingThatWasSent(t *testing.T) {
 		if want := []archive.Point{points[0], {Time: c.want, Code: archive.GapFailover}, points[2]}; !slices.Equal(got.Points, want) || !got.Own || points[1].Time != 150 {
 			t.Errorf("%s: got %v, want %v", name, got.Points, want)
 		}
+	}
+}
+
+func TestARepeatIsNotSentAsASample(t *testing.T) {
+	mark, repeat := archive.Point{Time: 10, Bits: 5, Code: codec.CodeRepeat}, archive.Point{Time: 11, Bits: 5}
+	reading := archive.Point{Time: 20, Bits: 5}
+	if got := withoutRepeats([]archive.Point{mark, repeat, reading}); !slices.Equal(got, []archive.Point{mark, reading}) {
+		t.Errorf("within a page, %v are sent", got)
+	}
+
+	var next page
+	next.previous = mark
+	next.points = []archive.Point{repeat, reading}
+	if got := next.outgoing(); !slices.Equal(got, []archive.Point{reading}) {
+		t.Errorf("on the next page, %v are sent", got)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/timeseries/history/archive"
+	"banyan/server/internal/timeseries/history/archive/codec"
 	"banyan/tree"
 
 	"golang.org/x/sync/errgroup"
@@ -420,11 +421,29 @@ func withoutLost(answer *Answer) (points []archive.Point, first archive.Point) {
 // failover the owner may lack the last samples that were sent, and its gap then begins before the
 // cursor. A gap is inserted at the cursor, or the last sent sample would seem valid throughout.
 func (p *page) outgoing() []archive.Point {
+	if len(p.points) > 0 && p.points[0].Repeats(p.previous) { // see withoutRepeats
+		return p.points[1:]
+	}
 	gapBeforeCursor := p.continued && p.lost.IsGap()
 	if !gapBeforeCursor || len(p.points) == 0 || p.points[0].Time == p.from {
 		return p.points
 	}
 	return slices.Insert(slices.Clone(p.points), 0, archive.Point{Time: p.from, Code: p.lost.Code})
+}
+
+// withoutRepeats leaves out the samples that only repeat a reading, which a destination would count.
+// Their marks stay, with the value.
+func withoutRepeats(points []archive.Point) []archive.Point {
+	if !slices.ContainsFunc(points, func(p archive.Point) bool { return p.Code == codec.CodeRepeat }) {
+		return points
+	}
+	var readings []archive.Point
+	for i, p := range points {
+		if i == 0 || !p.Repeats(points[i-1]) {
+			readings = append(readings, p)
+		}
+	}
+	return readings
 }
 
 // expired reports whether the owner says that retention has deleted samples from a time on.

@@ -117,7 +117,7 @@ func (s *sender) write(ctx context.Context, pages []page, pointsOf func(*page) [
 	var all []prompb.TimeSeries
 	labelsOf := s.labels()
 	for _, p := range pages {
-		points := pointsOf(&p)
+		points := withoutRepeats(pointsOf(&p))
 		if len(points) == 0 {
 			continue
 		}

@@ -32,6 +32,7 @@ func BucketOf(p Point, t model.Type) Bucket {
 		b.Estimated = !p.Good()
 	} else {
 		b.Gap = p.Code != GapNoData // the end of an imported sample is not a failure
+		b.BeforeRepeat = p.Code == CodeRepeat
 	}
 	return b
 }

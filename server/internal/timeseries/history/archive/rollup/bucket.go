@@ -2,6 +2,8 @@
 // archive does. All times are Unix milliseconds.
 package rollup
 
+import "math"
+
 // Bucket summarises a period. Only good, finite samples count.
 //
 // In a stored bucket, Area and Held cover the time from Begin to LastTime, so that it depends on
@@ -24,6 +26,8 @@ type Bucket struct {
 	// Estimated is set if an older release made the rollup, if it was changed after its samples were
 	// deleted, if it was cut out of a longer one, or if it has incomplete results of a recording rule.
 	Estimated bool
+	// BeforeRepeat is set if the last point marks the next one as a resent reading. It is not stored.
+	BeforeRepeat bool
 }
 
 // At returns Time.
@@ -56,6 +60,11 @@ func (b *Bucket) hold(value float64, millis int64) {
 
 // Add extends b with next, whose points follow those of b. b may be empty.
 func (b *Bucket) Add(next *Bucket) {
+	if b.BeforeRepeat && next.Count == 1 && next.Begin == next.LastTime { // its value holds, but is no sample
+		next = &Bucket{Begin: next.Begin, LastTime: next.LastTime, Last: next.Last, Holds: true}
+	}
+	b.BeforeRepeat = next.BeforeRepeat
+
 	if b.LastTime == 0 {
 		b.Begin = next.Begin
 	} else if b.Holds {
@@ -72,7 +81,10 @@ func (b *Bucket) Add(next *Bucket) {
 	b.Gap = b.Gap || next.Gap
 	b.Estimated = b.Estimated || next.Estimated
 	if b.Min == b.Max && b.Count > 0 && !b.Estimated { // for a constant, exact products need not be stored
-		b.Sum, b.Area = b.Last*float64(b.Count), b.First*float64(b.Held)
+		b.Sum = b.Last * float64(b.Count)
+		if area := b.First * float64(b.Held); math.Abs(area-b.Area) <= 1e-9*math.Abs(area) { // a repeat may have held another value
+			b.Area = area
+		}
 	}
 }
 
