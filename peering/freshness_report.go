@@ -42,6 +42,14 @@ func (f *freshnessReporter) next(all []HopFreshness, view *subscription.View, be
 	if slices.EqualFunc(hops, f.reported, func(h, reported HopFreshness) bool { return h.matchesReport(&reported, elapsed, beat) }) {
 		return nil
 	}
+
+	// The consumer lets the time of a hop that is up advance until the next report, and must never be
+	// ahead of this node. The margin lets that hold between two heartbeats without a report.
+	for i := range hops {
+		if h := &hops[i]; h.advances() && h.AsOf != 0 {
+			h.AsOf = min(h.AsOf-model.Time(beat/2), clock-model.Time(3*beat/2))
+		}
+	}
 	f.reported, f.reportedAt = hops, clock
 	wire := &linkv1.Freshness{Clock: int64(clock)}
 	for i := range hops {
@@ -92,7 +100,7 @@ func (h *HopFreshness) matchesReport(reported *HopFreshness, elapsed model.Time,
 	if !sameHop || !sameState {
 		return false
 	}
-	onSchedule := time.Duration(h.AsOf-expected).Abs() <= 2*beat
+	onSchedule := h.AsOf >= expected && time.Duration(h.AsOf-expected) <= 3*beat
 	similarLag := (h.Lag - reported.Lag).Abs() <= max(50*time.Millisecond, reported.Lag/2)
 	similarSkew := (h.Skew - reported.Skew).Abs() <= time.Second
 	if !onSchedule || !similarLag || !similarSkew {

@@ -190,3 +190,30 @@ func TestProviderDoesNotSpeakForItsOwnLink(t *testing.T) {
 		t.Errorf("the link that is cut is %+v, true as of %d", hops, asOf)
 	}
 }
+
+// A consumer never takes a hop to be confirmed later than its provider does, and a healthy one needs no reports.
+func TestFreshnessIsNeverTooRecent(t *testing.T) {
+	_, hops, view := freshNodes(t)
+	var teller freshnessReporter
+	var remote remoteHops
+	const silentFrom = 20
+	hop, reports := hops[0], 0
+	for i := range silentFrom + 4 {
+		now := model.Time(time.Hour + time.Duration(i)*testBeat)
+		if i < silentFrom {
+			hop.AsOf = now - model.Time(testBeat*time.Duration(i%5)/4)
+		}
+		if report := teller.next([]HopFreshness{hop}, view, testBeat, now, now); report != nil {
+			reports++
+			if err := remote.set(model.Root, model.NodeID{99}, report); err != nil {
+				t.Fatal(err)
+			}
+		}
+		remote.beat(now)
+
+		shown := remote.current(func(model.Path) bool { return true })[0].AsOf
+		if behind := time.Duration(hop.AsOf - shown); behind < 0 || behind > 2*testBeat || i < silentFrom && reports != 1 {
+			t.Fatalf("at heartbeat %d, after %d reports, the consumer is %s behind", i, reports, behind)
+		}
+	}
+}
