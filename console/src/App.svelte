@@ -16,10 +16,10 @@
 {#if session.mustEnrol}
   <Enrol />
 {:else if session.who}
-  <div hidden={session.ended}>
+  <div hidden={session.ended || display.blank}>
     {#key display.paths}<Frame />{/key}
   </div>
-  {#if session.ended}<Locked />{/if}
+  {#if session.ended}<Locked />{:else if display.blank}<DisplayOff />{/if}
 {:else if display.active}
   <DisplayOff />
 {:else if session.who === null || session.forTerminal}

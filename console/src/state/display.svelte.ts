@@ -9,6 +9,8 @@ const SECRET = 'banyan.display';
 const POLL = 2 * SECOND;
 const RETRY = 5 * SECOND;
 const ANSWER_WITHIN = 15 * SECOND;
+/** A display that hears nothing for this long cannot know that it may still show its last picture. */
+const BLANK_AFTER = 10 * MINUTE;
 
 export interface Entry {
   view: string;
@@ -35,6 +37,8 @@ class Display {
   readonly active = takeLink() || localStorage.getItem(SECRET) !== null;
   /** The node has refused the credential. The page keeps trying, since that may be temporary. */
   refused = $state(false);
+  /** The node has not answered for so long that the last picture is hidden. */
+  blank = $state(false);
   /** What the display may see, as the node words it. */
   paths = $state('');
   /** Set if one of those paths matches nothing. */
@@ -55,16 +59,19 @@ class Display {
   }
 
   async run(): Promise<void> {
+    let answered = Date.now();
     // Reload only after two successful polls, so that the reload does not hit a node that is flapping.
     for (let good = 0; localStorage.getItem(SECRET) !== null;) {
       try {
         await this.#poll(AbortSignal.timeout(ANSWER_WITHIN));
         this.refused = false;
+        answered = Date.now();
         if (++good >= 2) await this.#reloadIfOutdated();
       } catch (error) {
         good = 0;
         this.refused ||= asProblem(error).status === 401 && !session.who;
       }
+      this.blank = Date.now() - answered >= BLANK_AFTER;
       await new Promise((resolve) => setTimeout(resolve, this.refused ? RETRY : POLL));
     }
     location.reload(); // another tab has left display mode
