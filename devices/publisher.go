@@ -13,6 +13,7 @@ type Update struct {
 	Variable int // index in the schema
 	Value    model.Value
 	Quality  model.Quality
+	Expires  bool       // the driver marks it stale in time, so the node does not judge it by its rhythm
 	Source   model.Time // when it was read
 }
 

@@ -283,6 +283,7 @@ func (n *Node) compose(context.Context) error {
 		Env: env, Router: n.router, Logs: n.logs, History: n.history, Query: n.query, Records: n.models, Checks: n.checks, Topology: n.topology,
 		API: func() alerts.API { return n.api }, Explainer: explanation.Service{Env: env, Router: n.router},
 		Unconfirmed: n.devices.Manager.Unconfirmed, AwaitsReport: n.devices.AwaitsReport, Restarting: n.peers.Restarting,
+		FellSilent:    n.devices.FellSilent,
 		FailedUpgrade: func() (model.Path, bool) { return n.upgrades.FailedSite() },
 	})
 	n.tenants = tenants.New(tenants.Config{

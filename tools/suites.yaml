@@ -255,6 +255,7 @@ suites:
   - name: blind
     covers:
       - devices
+      - internal/liveness
       - server/internal/admin/coverage
       - server/internal/alerting/alerts/blind
     parallel: 3

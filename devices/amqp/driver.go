@@ -50,7 +50,7 @@ var schema = &model.Schema{
 		model.Option("routing_keys", model.Plain, model.String("#"), "Comma-separated binding keys for exchange."),
 		model.Option(devices.SettingProfile, model.Plain, model.String(""), "For values: the device profile. Without one, each routing key becomes a context."),
 		mapping.FormatSetting,
-		model.Option("stale_after", model.Plain, model.Duration(5*time.Minute), "For values: how long a value stays good without a new message. 0s means forever."),
+		model.Option("stale_after", model.Plain, model.Duration(5*time.Minute), "For values: how long a value stays good without a new message. 0s goes by its learned rhythm."),
 		model.Option(devices.SettingCA, model.DirectsSecrets, model.String(""), "Trusted CA certificates for the broker, as PEM text. Empty uses the system's CAs."),
 	}, devices.ClientTLSSettings()),
 	Variables: []model.Variable{

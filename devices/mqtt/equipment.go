@@ -50,3 +50,6 @@ func DeviceOfTopic(levels []string) []string {
 	}
 	return segmentsOf(topicsFolder, device)
 }
+
+// VariableOnline says whether the client of a context is connected. It is not part of a payload.
+const VariableOnline = "online"

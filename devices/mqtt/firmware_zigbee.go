@@ -55,6 +55,8 @@ type zigbeeDevices struct {
 	groups  map[string]*zigbeeDevice // by topic
 	bridges map[string]*zigbeeBridge // by base topic
 	echoes  map[string]echoes        // by topic
+
+	requests map[string]readRequest // by topic
 }
 
 func (z *zigbeeDevices) device(topic string) *zigbeeDevice {

@@ -53,7 +53,7 @@ func TestAZigbeeEchoRefreshesNoOtherValue(t *testing.T) {
 		p := s.connect("z", zigbeeWill).says(zigbeeOnline, "z/hall/set ON", report)
 		s.shows("z/lamp:power 3 uncertain/stale", "z/lamp:linkquality 9 uncertain/stale")
 		p.says(`z/lamp {"state":"ON","power":3,"energy":1,"linkquality":9}`)
-		s.shows("z/lamp:power 3 good", "z/lamp:state ON uncertain/stale")
+		s.shows("z/lamp:energy 1 good", "z/lamp:power 3 uncertain/stale", "z/lamp:state ON uncertain/stale")
 	})
 }
 
@@ -82,6 +82,12 @@ func TestAZigbeeEchoOutlastsUnrelatedReports(t *testing.T) {
 		p.says(relay("ON", 80, 2))
 		s.shows("z/relay:state ON uncertain/stale", "z/relay:battery 80 good")
 		p.says(relay("ON", 80, 3))
+		s.shows("z/relay:state ON uncertain/stale")
+
+		s.restart(listOf("relay"))
+		p = s.connect("z", zigbeeWill).says(zigbeeOnline, infoOf(""), relay("ON", 80, 3), `z/relay/get {"battery":""}`, relay("ON", 80, 3))
+		s.shows("z/relay:state ON uncertain/stale", "z/relay:battery 80 good")
+		p.says(`z/relay/get {"state":""}`, relay("ON", 80, 3))
 		s.shows("z/relay:state ON good")
 
 		s.set("z/relay:state", "OFF", "=> sent", p.answers(relay("OFF", 80, 3)))
@@ -91,5 +97,16 @@ func TestAZigbeeEchoOutlastsUnrelatedReports(t *testing.T) {
 		// A copy of the cache is no echo.
 		p.says(`z/relay {"state":"OFF","battery":70}`, relay("OFF", 60, 3))
 		s.shows("z/relay:state OFF good")
+	})
+}
+
+func TestACachedZigbeeValueOutlastsUnrelatedReports(t *testing.T) {
+	atSite(t, func(s *site) {
+		p := s.startZigbee("", "lamp").says(`z/lamp {"state":"ON","power":3}`)
+		time.Sleep(time.Hour)
+		p.says(`z/lamp {"state":"ON","power":4,"linkquality":9}`)
+		s.shows("z/lamp:state ON uncertain/stale", "z/lamp:power 4 good")
+		p.says(`z/lamp {"state":"ON","power":4,"linkquality":8}`)
+		s.shows("z/lamp:state ON good")
 	})
 }

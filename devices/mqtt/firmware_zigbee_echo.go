@@ -95,7 +95,10 @@ func (e *expose) isCoverTarget() bool {
 }
 
 // Sending notes a message that this node is about to publish, since a command causes echoes.
-func (g *Gateway) Sending(topic string, payload []byte) { g.expectEchoes(topic, payload, true) }
+func (g *Gateway) Sending(topic string, payload []byte) {
+	g.expectEchoes(topic, payload, true)
+	g.zigbee.noteRequest(topic, payload)
+}
 
 // expectEchoes notes the echoes that a message causes if it is a command, from any client.
 func (g *Gateway) expectEchoes(topic string, payload []byte, isOwn bool) {

@@ -135,7 +135,7 @@ type Sender struct {
 	receipt receipt  // of the current message
 }
 
-var clientOnline = model.Variable{Name: "online", Type: model.TypeBool, Description: "False since the last will of the client that published here."}
+var clientOnline = model.Variable{Name: VariableOnline, Type: model.TypeBool, Description: "False since the last will of the client that published here."}
 
 // NewGateway makes a gateway without devices.
 func NewGateway(cfg GatewayConfig) *Gateway {

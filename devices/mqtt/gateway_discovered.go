@@ -1,6 +1,7 @@
 package mqtt
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -43,7 +44,7 @@ type discovered struct {
 	outputs       map[string]devices.Update // reported, and not yet shared with the device's other topics
 	motions       map[int]motion            // of the variables that are positions of shutters
 	zigbee        *zigbeeDevices            // nil for a series
-	echoed        map[int]bool              // the variables whose values are only echoes of commands
+	doubts        map[string]doubt          // by field; nil until they are restored
 	missedReports int
 	inquiry       inquiry
 	declaredBy    *zigbeeDevice // the description from which variables were last declared
@@ -160,7 +161,7 @@ func (d *discovered) publish(m *message, when mapping.When) (result outcome) {
 			if m.replayed { // its age is unknown
 				u.Quality = u.Quality.Worse(model.QualityStale)
 			}
-			u.Source = m.at
+			u.Source = cmp.Or(u.Source, m.at)
 			*last = u
 		}
 		live = append(live, *last)

@@ -204,3 +204,11 @@ func TestATopicKeepsTheNameOfTheStatus(t *testing.T) {
 		s.shows("pump/_availability:percent 99 bad")
 	})
 }
+
+func TestAnOfflineStatusEndsWithTheNextValue(t *testing.T) {
+	atSite(t, func(s *site) {
+		s.connect("plc", "").says("line/speed 5", "line/status offline", "line/speed 0")
+		s.shows("line/speed:value 0 good")
+		s.downAfter(time.Minute)
+	})
+}

@@ -30,6 +30,9 @@ func (g *Gateway) TakeInto(delivery *devices.Delivery, from *Sender, r *Route, p
 	if r.Place.concernsFirmware { // locks must be tracked even if their gateway's topics are ignored
 		g.handleZigbee(from, r.Topic, payload)
 	}
+	if from != nil && !from.Replays {
+		g.zigbee.noteRequest(r.Topic, payload)
+	}
 	if from != nil && len(payload) == 0 {
 		from.noteEmptied(r.Topic)
 	}

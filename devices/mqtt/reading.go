@@ -19,7 +19,7 @@ func (p *point) read(b *batch, to devices.Publisher, c *mapping.Content, variabl
 	if m.cached {
 		quality = quality.Worse(model.QualityNoReply)
 	}
-	u := devices.Update{Variable: variable, Source: m.at, Value: value, Quality: quality}
+	u := devices.Update{Variable: variable, Source: m.at, Value: value, Quality: quality, Expires: p.keys.Expire > 0}
 	when := mapping.When{At: m.at, Present: m.retained, Origin: m.origin}
 	err := error(nil)
 	if p.stamp != nil && c.IsJSON() {

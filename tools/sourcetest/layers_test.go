@@ -74,6 +74,8 @@ var folders = []folder{
 		above: "the wire format is shared with the driver, and knows no simulated device"},
 	{name: "internal/idmap", layer: 2, shared: true,
 		above: "model defines the IDs that are this map's keys"},
+	{name: "internal/liveness", layer: 2, shared: true,
+		above: "model defines the values whose reports this package follows"},
 	{name: "internal/invalid", layer: 2, shared: true,
 		above: "model defines the errors that this package makes"},
 	{name: "internal/sys/diskspace", layer: 2, shared: true,

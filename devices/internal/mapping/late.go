@@ -81,6 +81,7 @@ func (w When) Withdraws(last *devices.Update) bool { return w.Timed || last.Qual
 // history. A reading older than valid is stale at once, so that no alert treats it as current.
 func (w When) Advance(to devices.Publisher, last *devices.Update, u devices.Update, valid time.Duration, now model.Time) devices.Reading {
 	u.Source = w.At
+	u.Expires = valid > 0
 	r := devices.Reading{Update: u, Timed: w.Timed, Hold: valid, Origin: w.Origin}
 	newest := last.Source
 	if newest == 0 && w.Timed && !w.Present {

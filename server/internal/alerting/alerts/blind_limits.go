@@ -125,8 +125,7 @@ func (e *engine) checkMayBeBlind(in *instance) bool {
 	if !applies || c.presence == lost || c.supersededBy != nil {
 		return false
 	}
-	pushed := strings.HasPrefix(in.kind, "mqtt.") || e.Kinds.Declared(in.kind).Traits.Pushed
-	needsScan := pushed || in.blindHandle.Tracked() || c.state == checks.StateUnknown
+	needsScan := in.isPushed() || in.blindHandle.Tracked() || c.state == checks.StateUnknown
 	return needsScan && e.Checks.Quiet(in.path).IsRoot()
 }
 

@@ -63,10 +63,11 @@ func (e *engine) scanSources(result *modelResult, input *blind.Input) {
 			continue
 		}
 		isGood := r.Sample.Quality.Level == model.Good
+		fellSilent := source.Pushed && !isGood && e.FellSilent(at)
 		if source.Pushed {
 			e.blind.See(&source.blindHandle, &blind.Input{
 				Limit: input.Limit, At: at, IsSource: true, Kind: source.Kind, Quality: r.Sample.Quality, Wildcard: source.Wildcard,
-				MissingFor: !isGood && (source.Optional || input.MissingFor),
+				MissingFor: !isGood && !fellSilent && (source.Optional || input.MissingFor),
 			})
 			e.blind.Sample(&source.blindHandle, e.now, r.Sample)
 		}
@@ -75,7 +76,7 @@ func (e *engine) scanSources(result *modelResult, input *blind.Input) {
 			optional++
 		}
 		switch {
-		case source.Optional && isGood:
+		case source.Optional && (isGood || fellSilent && !source.blindHandle.Silent()):
 			optionalGood++
 		case !isGood && input.Behind.IsRoot():
 			input.Behind = e.outageAt(at.Path)

@@ -39,6 +39,7 @@ type input struct {
 	value, previous model.Value
 	storedPrevious  string // previous as it was stored, until the type is known
 	quality         model.Quality
+	source          model.Time
 	lastGoodAt      model.Time // when the latest good sample arrived
 }
 
@@ -109,7 +110,7 @@ func (e *engine) consumeRing(reader *tree.Reader) bool {
 				if run.Lapped {
 					e.read(in)
 				} else if run.First+uint64(i) >= in.from && !in.linkDown {
-					e.sample(in, valueAt(&run, i, in.typ), model.QualityFromCode(run.Quality[i]&^tree.NoValue))
+					e.sample(in, valueAt(&run, i, in.typ), model.QualityFromCode(run.Quality[i]&^tree.NoValue), run.Source[i])
 					if in.blindHandle.Tracked() {
 						e.blind.Sample(&in.blindHandle, e.now, model.Sample{Value: in.value, Quality: in.quality, Source: run.Source[i]})
 					}
@@ -136,12 +137,14 @@ func valueAt(run *tree.Run, i int, t model.Type) model.Value {
 }
 
 // sample applies a sample from the ring.
-func (e *engine) sample(in *instance, v model.Value, q model.Quality) {
+func (e *engine) sample(in *instance, v model.Value, q model.Quality, source model.Time) {
 	same := q == in.quality && v.Equal(in.value) && !in.missing
+	isResent := source == in.source && in.isPushed() && v.Equal(in.value) // as a retained message is
+	in.source = source
 	in.previous = in.baseline(v)
 	in.value = v
 	in.quality = q
-	if q.Level == model.Good {
+	if q.Level == model.Good && !isResent {
 		in.lastGoodAt = e.now
 		in.missing = false
 	}
@@ -192,6 +195,7 @@ func (e *engine) read(in *instance) {
 		in.value = v
 	}
 	in.quality = r.Sample.Quality
+	in.source = r.Sample.Source
 
 	if in.lastGoodAt == 0 { // the time without data counts from when it could have arrived
 		in.lastGoodAt = e.now

@@ -33,6 +33,10 @@ func (e *engine) judge(in *instance) {
 		verdict = lifecycle.Hold
 	}
 
+	if verdict == lifecycle.Unknown && in.becomesUnknown() && e.inputFellSilent(in) {
+		reason = lifecycle.InputSilent
+	}
+
 	defer e.followEvent(in)
 	if in.unchangedBy(verdict) {
 		return

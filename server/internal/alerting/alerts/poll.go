@@ -262,6 +262,9 @@ func (e *engine) judgeSeries(in *instance, p *poll, o *series.Outcome, s *series
 			verdict = lifecycle.Unknown
 		}
 	}
+	if verdict == lifecycle.Unknown && in.becomesUnknown() && e.allFellSilent(o.Unusable) {
+		reason = lifecycle.InputSilent
+	}
 
 	if in.Active() && verdict != lifecycle.Unknown {
 		value, known := o.Values[in.key]

@@ -44,6 +44,8 @@ type Config struct {
 	Unconfirmed func(model.ContextID) bool
 	// AwaitsReport reports whether a pushed value is stale only since a restart, and no report is overdue.
 	AwaitsReport func(model.Address, model.Time) bool
+	// FellSilent reports whether a pushed value is stale because it is overdue by its learned rhythm.
+	FellSilent func(model.Address) bool
 	// Restarting reports whether a restart explains for now that a link is down.
 	Restarting func(link string) bool
 	// FailedUpgrade returns the /system of the site that has stopped a roll-out, if one has.

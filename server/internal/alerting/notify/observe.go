@@ -10,6 +10,7 @@ import (
 	"banyan/peering"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/builtin"
+	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/alerts/template"
 	"banyan/server/internal/alerting/notify/pagerduty"
 	"banyan/server/internal/alerting/notify/paging"
@@ -74,6 +75,7 @@ func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
 		Quiet: a.Quiet, Stale: a.Unreachable, Silenced: silencedBy[a.Suppressed],
 		Facts: paging.Facts{Serial: a.Serial, Worsened: a.Worsened, Closed: closed, Mounted: len(a.Via) > 0, Site: a.Root, Blind: a.Blind, Covers: a.Covers},
 	}
+	o.InputSilent = a.UnknownReason == lifecycle.InputSilent
 	o.Lapsed = pagerduty.Lapsed(a)
 	o.visibility = func(r *route) visibility { return s.visibilityOf(r, a) }
 

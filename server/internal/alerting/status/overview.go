@@ -155,9 +155,29 @@ func (s subtrees) has(path model.Path) bool {
 	return false
 }
 
+// siteFor returns the site at which an alert counts. A user who sees nothing of its owner but the outage
+// of a link finds it at the site behind that link.
+func (o *overview) siteFor(a *alerts.Alert) *site {
+	if _, isShown := o.sites[strings.Join(a.Via, " ")]; isShown {
+		return o.siteOf(a.Via, a.Root)
+	}
+
+	var nearest *site
+	for _, st := range o.sites {
+		isCut := slices.ContainsFunc(a.Covers, func(path model.Path) bool { return path.Contains(st.path) })
+		if isCut && (nearest == nil || st.path.Compare(nearest.path) < 0) {
+			nearest = st
+		}
+	}
+	if nearest == nil {
+		return o.siteOf(a.Via, a.Root)
+	}
+	return nearest
+}
+
 // addAlert counts an alert at its owner. subject is the site whose context it is about.
 func (o *overview) addAlert(a *alerts.Alert, subject *site) {
-	owner := o.siteOf(a.Via, a.Root)
+	owner := o.siteFor(a)
 	owner.addAlert(a, a.Path)
 	o.total.addAlert(a, a.Path)
 	if !a.InWindow {

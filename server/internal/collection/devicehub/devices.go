@@ -55,6 +55,9 @@ type Hub struct {
 	discovery discovery
 	tests     atomic.Int32 // calls of test that are running
 
+	notes       notes
+	rhythmCount atomic.Int64 // see maxRhythms
+
 	wake   chan struct{}
 	wanted atomic.Uint64 // counts changes
 	done   atomic.Uint64 // how many of them are reconciled
@@ -69,7 +72,8 @@ type Hub struct {
 	replaced        map[model.ContextID]bool // of those, the ones that were removed or moved, and need a new sink
 	changedProfiles []string                 // names of the profiles that changed since then
 	sinks           idmap.Map[*contextSink]
-	deviceSinks     map[model.ContextID]*deviceSink // of each device's latest run
+	deviceSinks     map[model.ContextID]*deviceSink  // of each device's latest run
+	pushed          map[model.ContextID]*contextSink // those with rhythms
 	pendingByParent idmap.Map[*pendingChildren]
 	scraped         map[model.Path]*scrapeTarget
 	schemas         map[*model.Schema]*model.Schema // encoded schemas of children, by declaration
@@ -102,6 +106,7 @@ func New(cfg Config) (*Hub, error) {
 		drivers: cfg.Drivers, wake: make(chan struct{}, 1),
 		specs: map[model.ContextID]devices.Spec{}, touched: map[model.ContextID]bool{}, replaced: map[model.ContextID]bool{},
 		schemas: map[*model.Schema]*model.Schema{}, scraped: map[model.Path]*scrapeTarget{}, deviceSinks: map[model.ContextID]*deviceSink{},
+		pushed: map[model.ContextID]*contextSink{},
 	}
 	if cfg.ReadHistory != nil {
 		h.Disks = disks.New(disks.Config{Env: cfg.Env, Router: cfg.Router, Read: cfg.ReadHistory, Checks: h.checksOfRow})
@@ -130,6 +135,9 @@ func (h *Hub) Run(ctx context.Context) error {
 	measuring, stop := context.WithCancel(ctx)
 	var measured sync.WaitGroup
 	measured.Go(func() { h.measure(measuring) })
+	measured.Go(func() { h.watchFreshness(measuring) })
+	measured.Go(func() { h.keepNotes(measuring) })
+	defer h.saveLast(ctx)
 	defer measured.Wait()
 	defer stop()
 	for {
@@ -156,6 +164,7 @@ func (h *Hub) observe(changed []tree.Context, removed []tree.Tombstone) {
 		if p := h.sinks.Get(id); p != nil {
 			p.slots.Store(nil)
 			h.sinks.Delete(id)
+			delete(h.pushed, id)
 			if b := h.pendingByParent.Get(id); b != nil {
 				b.forget(nil)
 				h.pendingByParent.Delete(id)

@@ -1,3 +1,4 @@
 // Package devicehub keeps the running devices in sync with their contexts, publishes their values,
-// and discovers new ones. It does not speak any protocol; the drivers in devices do.
+// marks those that stop arriving, and discovers new devices. It does not speak any protocol; the
+// drivers in devices do.
 package devicehub

@@ -47,11 +47,12 @@ func (p *contextSink) Deliver(live []devices.Update, readings []devices.Reading)
 		}
 	}
 	defer p.watchClock(s, readings)
-	batch := s.batchOf(live)
-	defer batches.Put(batch)
 	p.order.RLock()
 	defer p.order.RUnlock()
-	return p.hub.history.Take(&c, readings, func() uint64 {
+	live = p.hear(s, p.keepTimesOfRepeats(s, live, readings), live)
+	batch := s.batchOf(live)
+	defer batches.Put(batch)
+	return p.hub.history.Take(&c, limitToLive(readings, live), func() uint64 {
 		if len(batch.Slots) == 0 {
 			return p.hub.tree.Head()
 		}

@@ -24,6 +24,7 @@ type contextSink struct {
 	slots           atomic.Pointer[sinkSlots]   // nil before the context is created and after it is removed
 	pendingChildren *pendingChildren            // for a newly discovered child: the batch that creates it
 	clock           atomic.Pointer[deviceClock] // nil until a timestamp could not be used
+	byRhythm        atomic.Bool                 // of a device: see Hub.goesByRhythm
 
 	// order is held for writing while all variables are marked, so that marking cannot overwrite a
 	// newer value with an older one.
@@ -36,6 +37,9 @@ type sinkSlots struct {
 	run    tree.SlotRun
 	listed atomic.Pointer[[]tree.Slot] // nil until list is called
 	disk   *disks.Disk                 // nil unless the context has a forecast
+
+	schema  *model.Schema
+	rhythms *rhythms // nil unless the context's values are pushed
 }
 
 func (s *sinkSlots) has(variable int) bool { return variable >= 0 && variable < int(s.run.Count) }
@@ -69,6 +73,9 @@ func (h *Hub) Sink(id model.ContextID) devices.Sink {
 	if sink.slots.Load() != nil {
 		h.deviceSinks[id] = sink
 	}
+	if c, exists := sink.context(); exists {
+		sink.byRhythm.Store(h.goesByRhythm(&c))
+	}
 	return sink
 }
 
@@ -93,10 +100,12 @@ func (h *Hub) sinkLocked(id model.ContextID) *contextSink {
 
 // bind adopts the context's current slots.
 func (p *contextSink) bind(c *tree.Context) {
-	if s := p.slots.Load(); s != nil && s.run == c.Slots && s.path == c.Path {
+	if s := p.slots.Load(); s != nil && s.run == c.Slots && s.path == c.Path && s.schema == c.Schema {
 		return
 	}
-	p.slots.Store(&sinkSlots{path: c.Path, run: c.Slots, disk: p.hub.Disks.Follow(c, p.publishForecast)})
+	p.slots.Store(&sinkSlots{
+		path: c.Path, run: c.Slots, disk: p.hub.Disks.Follow(c, p.publishForecast), schema: c.Schema, rhythms: p.rhythmsFor(c),
+	})
 }
 
 // current returns the slots to publish to. It first creates a child that is still pending.
@@ -120,10 +129,10 @@ func (p *contextSink) Publish(updates []devices.Update) {
 	if err != nil || len(updates) == 0 {
 		return
 	}
-	batch := s.batchOf(updates)
-	defer batches.Put(batch)
 	p.order.RLock()
 	defer p.order.RUnlock()
+	batch := s.batchOf(p.hear(s, updates, updates))
+	defer batches.Put(batch)
 	p.hub.tree.Publish(batch)
 }
 
@@ -421,6 +430,9 @@ func (p *contextSink) Fail(quality model.Quality, _ model.Time) {
 		below := p.hub.contextSink(id)
 		below.order.Lock()
 		defer below.order.Unlock()
+		if s := below.slots.Load(); s != nil {
+			s.rhythms.interrupt()
+		}
 	}
 	var batch tree.Batch
 	markQuality(p.hub.tree, runs, quality, &batch)

@@ -74,7 +74,7 @@ var schema = &model.Schema{
 		model.Option("listen_wss", model.Plain, model.String(""), "Address and port for MQTT over WebSocket and TLS."),
 		model.Option("profiles", model.Plain, model.String(""), "Device profiles, separated by commas. plant/+=press applies the profile press below each such topic prefix; other topics are discovered."),
 		model.Option(mqtt.SettingFormats, model.Plain, model.String(""), "Formats of discovered topics, separated by commas, like telegraf/#=influx. The formats are auto, text, array, telegraf and influx."),
-		model.Option("expire", model.Plain, model.Duration(0), "How long a discovered value stays good without a new message; 0 is no limit."),
+		model.Option("expire", model.Plain, model.Duration(0), "How long a discovered value stays good without a new message; 0 goes by its learned rhythm."),
 		model.Option(mqtt.SettingSleeping, model.Plain, model.String(""), "Devices that are offline between their reports, separated by commas, like garden/#=1h. Each is down only after two such periods."),
 		model.Option(mqtt.SettingPlainData, model.Plain, model.String(""),
 			"Topic filters, separated by commas, whose messages never mean that a device is offline. FILTER:online says so of that field only."),

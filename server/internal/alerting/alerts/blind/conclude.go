@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"banyan/internal/liveness"
 	"banyan/model"
-	"banyan/server/internal/alerting/alerts/liveness"
 	"banyan/server/internal/core/controller"
 )
 

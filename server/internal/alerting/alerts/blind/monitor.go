@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/liveness"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/lifecycle"
-	"banyan/server/internal/alerting/alerts/liveness"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/timeseries/history"
 )

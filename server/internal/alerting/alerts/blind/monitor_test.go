@@ -330,3 +330,28 @@ func TestSeriesThatEnd(t *testing.T) {
 	stop(s, s.sensors[1], 15*time.Minute)
 	s.expect(2*time.Hour, "source: t of s01 has stopped reporting, so its limit cannot raise an alert")
 }
+
+func TestSensorThatDiesInItsFirstWeekIsToldWithinADay(t *testing.T) {
+	t.Parallel()
+	s := newBroker(t, 1)
+	s.expect(day)
+	s.sensors[0].dead = true
+	s.expect(2 * time.Hour)
+	s.sensors[0].quality = model.QualityStale // by its rhythm
+	s.expect(16 * time.Hour)
+	s.expect(3*time.Hour, silent)
+}
+
+func TestCachedValueOfALiveDeviceIsNotBlind(t *testing.T) {
+	t.Parallel()
+	s := newBroker(t, 1)
+	s.expect(8 * day)
+	one := s.sensors[0]
+	one.dead = true
+	one.quality = model.QualityStale
+	for range 30 {
+		s.Sample(&one.Handle, s.now, model.Sample{Value: model.Float64(1), Quality: one.quality, Source: s.now})
+		s.expect(10 * time.Minute)
+	}
+	s.expect(2*time.Hour, silent)
+}

@@ -1,8 +1,8 @@
 package blind
 
 import (
+	"banyan/internal/liveness"
 	"banyan/model"
-	"banyan/server/internal/alerting/alerts/liveness"
 )
 
 // Watched is a value with the definition that watches it.

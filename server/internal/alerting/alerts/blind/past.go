@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/liveness"
 	"banyan/model"
-	"banyan/server/internal/alerting/alerts/liveness"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/server/internal/timeseries/history/archive/codec"
 	"banyan/tree"
@@ -97,7 +97,7 @@ func (m *Monitor) replayHistory(ctx context.Context, who access.Principal, at mo
 			return nil, model.Errorf(model.KindUnavailable, "its owner does not answer")
 		}
 		if pushes {
-			p.value.Rhythm.Numeric = isNumber(slice.Type)
+			p.value.Rhythm.Numeric = liveness.IsNumber(slice.Type)
 		}
 		for _, point := range slice.Points {
 			if p.at == 0 && point.Time < from.UnixMilli() { // what held then is no reading of this time

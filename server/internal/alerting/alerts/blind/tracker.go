@@ -2,13 +2,12 @@ package blind
 
 import (
 	"cmp"
-	"hash/crc32"
 	"math"
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/liveness"
 	"banyan/model"
-	"banyan/server/internal/alerting/alerts/liveness"
 	"banyan/server/internal/timeseries/history/archive"
 )
 
@@ -95,7 +94,7 @@ func (t *tracker) advance(now model.Time) time.Duration {
 // sample counts a good sample as a report, unless it repeats the last one, as after a link
 // reconnects.
 func (m *Monitor) sample(t *tracker, now model.Time, s model.Sample) {
-	if t.Rhythm == nil || s.Quality.Level != model.Good || s.Source == t.Source {
+	if t.Rhythm == nil || s.Source == t.Source || s.Quality.Level != model.Good && !t.isSignOfLife(now, s) {
 		return
 	}
 	if !t.WasGood && (t.unfit || isNaN(s.Value.Type(), s.Value.Bits())) {
@@ -104,14 +103,23 @@ func (m *Monitor) sample(t *tracker, now model.Time, s model.Sample) {
 
 	t.advance(now)
 	t.Source = s.Source
-	digest := s.Value.Bits() ^ uint64(crc32.ChecksumIEEE([]byte(s.Value.Text())))
+	digest := liveness.Digest(s.Value)
 	unchanged := digest == t.Last
 	if unchanged && t.Silence.Length >= replayWithin && m.mayReplay(t.group.equipment, now) {
 		return
 	}
-	t.Rhythm.Numeric = isNumber(s.Value.Type())
+	t.Rhythm.Numeric = liveness.IsNumber(s.Value.Type())
 	t.Report(unchanged)
 	t.Last = digest
+}
+
+// isSignOfLife reports whether a stale value has just come in a message of an MQTT device, as when a
+// Zigbee gateway adds its cache to another report. A change would arrive as good, so the limit is not blind.
+func (t *tracker) isSignOfLife(now model.Time, s model.Sample) bool {
+	q := t.group.equipment
+	isOfMQTT := q.subject != q.source
+	isRecent := s.Source > t.Source && time.Duration(now-s.Source) < time.Minute
+	return isOfMQTT && t.WasGood && isRecent && s.Quality == model.QualityStale
 }
 
 // mayReplay reports whether a source is connecting to its broker, which then sends the retained
@@ -123,8 +131,6 @@ func (m *Monitor) mayReplay(q *equipment, now model.Time) bool {
 	state := m.Variable(q.source, devices.VariableState).Text()
 	return state != devices.StateOK || time.Duration(now-m.Variable(q.source, devices.VariableStateSince).Time()) < replayWithin
 }
-
-func isNumber(t model.Type) bool { return t == model.TypeFloat64 || t == model.TypeInt64 }
 
 func isNaN(t model.Type, bits uint64) bool {
 	return t == model.TypeFloat64 && math.IsNaN(math.Float64frombits(bits))

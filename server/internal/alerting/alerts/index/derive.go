@@ -43,7 +43,9 @@ func (x *Index) derive(s *alertEntry, now model.Time) *Alert {
 	if len(a.Via) > 0 {
 		a.Node = a.Via[len(a.Via)-1]
 		if overlay, stale := x.Tree.Staleness(s.context); stale && overlay.Before == 0 {
-			a.UnknownReason = a.Node + " is unreachable since " + overlay.Since.Std().Format(time.RFC3339)
+			if a.Active { // one that has cleared is not shown as if it might not have
+				a.UnknownReason = a.Node + " is unreachable since " + overlay.Since.Std().Format(time.RFC3339)
+			}
 			behind = overlay.Path
 			a.Unreachable = true
 			if end := s.MaintenanceEnd; end > now {

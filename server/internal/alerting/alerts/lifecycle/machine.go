@@ -22,6 +22,10 @@ const (
 	occurred         // an event raised the alert, and no later one has cleared it
 )
 
+// InputSilent is the reason for Unknown if the input is overdue by its learned rhythm. Routes do not send
+// that change: the pause may be normal, and blind-limit reports one that is not. Other nodes compare the text.
+const InputSilent = "its input has stopped reporting"
+
 // Persists reports whether trusted input shows that an active alert has not recovered.
 func (v Verdict) Persists() bool { return v == Raise || v == Hold }
 

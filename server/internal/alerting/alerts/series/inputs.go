@@ -103,6 +103,8 @@ func (v *Observer) findInputs(ctx context.Context, o *Outcome, selectors query.S
 			o.Good.Add(in.Labels)
 		case isDropped(in):
 			o.dropped.Add(in.Labels)
+		case in.Quality.Reason != model.ReasonUnsupported:
+			o.Unusable = append(o.Unusable, in.Address)
 		}
 	}
 	for i := range o.notGood {

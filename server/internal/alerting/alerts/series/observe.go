@@ -72,6 +72,7 @@ type Outcome struct {
 	Values       map[string]float64 // of those series by their keys, if the query only compares them with a number
 	Measured     Set                // the series that have data, whether or not the query's filter passes them
 	dropped      Set                // the inputs that their sources have dropped
+	Unusable     []model.Address    // the other inputs that are not good
 	Ended        Names              // of an alerting rule: the inputs that are not good
 }
 

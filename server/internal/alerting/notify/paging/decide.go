@@ -94,7 +94,7 @@ func decideActive(e *Entry, s Situation) Decision {
 	muted := e.muted(s)
 	unattended := !e.acknowledged()
 	reportsInput := s.UnknownAfter > 0
-	longUnknown := e.Alert.Unknown && s.Now.Sub(e.unknownSince) >= s.UnknownAfter
+	longUnknown := e.Alert.Unknown && !e.InputSilent && s.Now.Sub(e.unknownSince) >= s.UnknownAfter
 
 	switch {
 	case s.Withheld:

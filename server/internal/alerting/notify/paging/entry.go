@@ -33,6 +33,8 @@ type Facts struct {
 	Mounted  bool       // another node owns it
 	Site     model.Path // the root of its owner's tree
 	Match    Match
+	// InputSilent means that it is unknown only because its input is overdue, which is not sent.
+	InputSilent bool
 
 	Cause  string       // the ID of its root cause
 	Blind  bool         // it has no input, because a device or a link is down

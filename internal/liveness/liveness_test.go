@@ -67,7 +67,9 @@ func run(v *Value, s sensor, seed uint64, length time.Duration) time.Duration {
 		gap, unchanged := s.next(r, now)
 		v.Pass(gap, Alive)
 		if gap >= MinSilence && v.WasGood {
-			if allowed := v.AllowedSilence(0); allowed != 0 && v.Silence.Length >= allowed {
+			// Until a sensor has rested once, that cannot be told from its death.
+			isFirstWeekend := !v.Rhythm.Learned && v.Silence.Length >= 2*day && v.Silence.normal(v.today(), false) < shortestNight
+			if allowed := v.AllowedSilence(0); allowed != 0 && v.Silence.Length >= allowed && !isFirstWeekend {
 				return now - start
 			}
 		}
@@ -130,7 +132,7 @@ func TestRhythmTakesAWeek(t *testing.T) {
 	t.Parallel()
 	var v Value
 	run(&v, every(time.Minute, 0), 1, 6*day)
-	if v.KnowsRhythm() || v.AllowedSilence(0) != week {
+	if v.KnowsRhythm() || v.AllowedSilence(0) != earlySilence {
 		t.Errorf("after six days, a silence counts after %s", v.AllowedSilence(0))
 	}
 	if got := v.AllowedSilence(time.Hour); got != time.Hour {
@@ -200,5 +202,62 @@ func TestStoredForm(t *testing.T) {
 	}
 	if again, _ := json.Marshal(v); string(again) != stored {
 		t.Errorf("it is stored as %s", again)
+	}
+}
+
+func TestSteadySensorThatDiesInItsFirstWeekCountsWithinADay(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ period, lives time.Duration }{
+		{time.Second, time.Hour}, {time.Minute, time.Hour}, {10 * time.Minute, day}, {time.Hour, 3 * day}, {6 * time.Hour, 6 * day},
+	} {
+		var v Value
+		run(&v, every(c.period, 0), 1, c.lives)
+		allowed := v.AllowedSilence(0)
+		v.Pass(min(allowed, max(MinSilence, 7*c.period)), Alive)
+		if allowed == 0 || allowed >= day || !v.IsOverdue() {
+			t.Errorf("%+v: its silence counts after %s; overdue: %v", c, allowed, v.IsOverdue())
+		}
+	}
+}
+
+// inBursts reports a new value every few seconds for a while, and then nothing.
+func inBursts(length, apart time.Duration) sensor {
+	return sensor{true, func(r *rand.Rand, _ time.Duration) (time.Duration, bool) {
+		if r.Int64N(int64(length/time.Second)) == 0 {
+			return time.Duration(r.ExpFloat64() * float64(apart)), false
+		}
+		return time.Second, false
+	}}
+}
+
+func TestHealthySensorsAreNotOverdue(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		sensor
+		from time.Duration // the first night and the first weekend look like a death
+	}{
+		"every ten minutes":           {every(10*time.Minute, 0), 0},
+		"at random, often":            {atRandom(3*time.Minute, true, 0.3), 0},
+		"at random, hourly":           {atRandom(time.Hour, true, 0.3), 0},
+		"only on change":              {atRandom(20*time.Minute, false, 0), 0},
+		"a number, only on change":    {atRandom(20*time.Minute, true, 0), 0},
+		"on change, with a heartbeat": {withHeartbeat(20*time.Minute, time.Hour, true), 0},
+		"the door of a shop":          {during(atRandom(2*time.Minute, false, 0), 6, 9, 19), 0},
+		"a dimmer":                    {inBursts(10*time.Second, 4*time.Hour), 0},
+		"only by day":                 {during(every(5*time.Minute, 0), 7, 6, 20), day},
+		"in office hours":             {during(every(5*time.Minute, 0), 5, 8, 17), week},
+	} {
+		for seed := range uint64(20) {
+			r, v := rand.New(rand.NewPCG(seed, 1)), Value{Rhythm: &Rhythm{Numeric: c.numeric}}
+			for now := time.Duration(0); now < 4*week; {
+				gap, unchanged := c.next(r, now)
+				v.Pass(gap, Alive)
+				if now >= c.from && v.IsOverdue() {
+					t.Fatalf("%s, seed %d: overdue at %s after %s; the period is %s", name, seed, now, v.Silence.Length, v.Rhythm.Period())
+				}
+				v.Report(unchanged)
+				now += gap
+			}
+		}
 	}
 }

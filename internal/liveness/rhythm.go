@@ -1,8 +1,11 @@
 package liveness
 
 import (
+	"hash/crc32"
 	"math"
 	"time"
+
+	"banyan/model"
 )
 
 // The histogram of gaps has four buckets for each doubling, from firstEdge to over two days.
@@ -24,6 +27,11 @@ const (
 	shortestNight = 4 * time.Hour
 	// minRepeatGap keeps a message that was delivered twice from counting as a repeated reading.
 	minRepeatGap = 500 * time.Millisecond
+
+	// A rhythm is steady once it has lasted for minSteady, and for one part in steadyShare of the time.
+	// Office hours are a quarter of the week.
+	minSteady   = 30 * time.Minute
+	steadyShare = 5
 )
 
 // Rhythm is the distribution of the gaps between the reports of a value: its learned reporting
@@ -100,4 +108,39 @@ func (r *Rhythm) Period() time.Duration {
 		return 0
 	}
 	return period
+}
+
+// SteadyPeriod is Period, but 0 for a value that comes only in bursts, like that of a dimmer or of a
+// washing machine.
+func (r *Rhythm) SteadyPeriod() time.Duration {
+	period := r.Period()
+	if period == 0 {
+		return 0
+	}
+
+	var inRhythm, all time.Duration
+	for b, count := range r.Gaps {
+		if count == 0 {
+			continue
+		}
+		all += time.Duration(count) * edgeOf(b)
+		if edgeOf(b) <= period {
+			inRhythm = all
+		}
+	}
+	if inRhythm < max(minSteady, all/steadyShare) {
+		return 0
+	}
+	return period
+}
+
+// IsNumber reports whether the rhythm of a type is Numeric.
+func IsNumber(t model.Type) bool { return t == model.TypeFloat64 || t == model.TypeInt64 }
+
+// Digest tells a changed value from an unchanged one. It is stored.
+func Digest(v model.Value) uint64 {
+	if v.Type().IsScalar() {
+		return v.Bits()
+	}
+	return v.Bits() ^ uint64(crc32.ChecksumIEEE([]byte(v.Text())))
 }

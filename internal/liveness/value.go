@@ -12,8 +12,12 @@ import (
 
 const (
 	day = 24 * time.Hour
-	// LearningTime is how long a rhythm is observed before silence is judged. It includes a weekend.
+	// LearningTime is how long a rhythm is observed before its pauses count as known. It includes a weekend.
 	LearningTime = 7 * day
+	// earlySilence is for how long a steady value may be silent during LearningTime, unless it has missed
+	// fewer than earlyPeriods. It is longer than a night, and shorter than a day.
+	earlySilence = 20 * time.Hour
+	earlyPeriods = 3
 	// memoryDays is for how long a pause is remembered: three weekends.
 	memoryDays = 22
 	// trustDays is how long a pause seen during LearningTime counts as normal without recurring. A
@@ -123,10 +127,33 @@ func (v *Value) AllowedSilence(expiry time.Duration) time.Duration {
 	case period == 0:
 		return 0
 	case !v.Rhythm.Learned:
-		return max(LearningTime, silentPeriods*period)
+		return v.allowedWhileLearning(period)
 	default:
-		return max(MinSilence, silentPeriods*period, v.Silence.normal(v.today(), true))
+		return v.usualSilence(period)
 	}
+}
+
+func (v *Value) allowedWhileLearning(period time.Duration) time.Duration {
+	// A sensor that rests each night may well rest at the weekend.
+	keepsHours := v.Silence.normal(v.today(), false) > max(shortestNight, silentPeriods*period)
+	if keepsHours || v.Rhythm.SteadyPeriod() == 0 {
+		return max(LearningTime, silentPeriods*period)
+	}
+	return max(earlySilence, earlyPeriods*period, v.Silence.normal(v.today(), true))
+}
+
+func (v *Value) usualSilence(period time.Duration) time.Duration {
+	return max(MinSilence, silentPeriods*period, v.Silence.normal(v.today(), true))
+}
+
+// IsOverdue reports whether a pushed value has reported steadily, and is now silent for longer than it
+// has been before. Unlike AllowedSilence it does not wait for LearningTime, because it wakes nobody.
+func (v *Value) IsOverdue() bool {
+	if v.Silence.Length < MinSilence {
+		return false
+	}
+	period := v.Rhythm.SteadyPeriod()
+	return period > 0 && v.Silence.Length >= min(v.usualSilence(period), v.AllowedSilence(0))
 }
 
 // KnowsRhythm reports whether silence can be judged by a rhythm. It is false while a long pause,
