@@ -3,7 +3,7 @@
   import { hourAndMinute } from '../../format/time';
   import { clock } from '../../state/clock.svelte';
   import { toast } from '../../state/overlays.svelte';
-  import { addDays, DAYS_SHOWN, daysFrom, periodText, type Period, type Shift } from './schedule';
+  import { addDays, DAYS_SHOWN, daysFrom, NOT_RECORDED, periodText, type Period, type Shift } from './schedule';
 
   interface Props {
     first: string;
@@ -24,7 +24,8 @@
 
   const percent = (time: number, day: Period) =>
     100 * Math.min(Math.max((time - day.from) / (day.until - day.from), 0), 1);
-  const holder = (shift: Shift) => (shift.problem ? 'Nobody' : shift.user);
+  const isGap = (shift: Shift) => shift.problem !== '' && shift.problem !== NOT_RECORDED;
+  const holder = (shift: Shift) => (isGap(shift) ? 'Nobody' : shift.user || 'Unknown');
   const why = (shift: Shift) => shift.problem || (shift.override ? 'override' : shift.layer);
   const summary = (shift: Shift) => `${holder(shift)}, ${periodText(shift)} (${why(shift)})`;
   const choose = (shift: Shift) => (onchoose && shift.until > clock.now ? onchoose(shift) : toast(summary(shift)));
@@ -41,7 +42,7 @@
     <div class="day">
       {#each shifts.filter((shift) => shift.from < day.until && shift.until > day.from) as shift (shift.from)}
         <button
-          class={['clip small', { stale, override: shift.override, gap: shift.problem }]}
+          class={['clip small', { stale, override: shift.override, gap: isGap(shift) }]}
           style:left="{percent(shift.from, day)}%"
           style:width="{percent(shift.until, day) - percent(shift.from, day)}%"
           title={summary(shift)}

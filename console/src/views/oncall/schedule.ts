@@ -18,6 +18,9 @@ export interface Shift extends Period {
   problem: string;
 }
 
+/** The problem that a node gives for a time before it recorded shifts. Somebody may have been on call. */
+export const NOT_RECORDED = 'the shifts of this time are not recorded';
+
 export interface Override extends Period {
   id: string;
   user: string;
