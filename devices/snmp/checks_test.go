@@ -191,6 +191,25 @@ func TestUsageOfAnOverflowedFileSystemIsNotGood(t *testing.T) {
 	}
 }
 
+func TestOverflowedVolumeStaysUncertainWhenItsUsageWraps(t *testing.T) {
+	needs.Time(t)
+	const size, used = "1.3.6.1.2.1.25.2.3.1.5.1", "1.3.6.1.2.1.25.2.3.1.6.1"
+	w := newWatched(t, shippedProfiles(t), storageRow(1, 4, "big", 1e9, 1e8)+"M.25.1.1.0=5")
+	for _, c := range []struct {
+		size, used int
+		want       model.Quality
+	}{
+		{1e9, 12e8, qualityRange}, {1e9, 1e8, model.QualityGood}, // a passing excess proves nothing
+		{1e9, -5e6, qualityRange}, {1e9, 1e8, qualityRange}, {11e8, 1e8, model.QualityGood},
+	} {
+		w.put(number(size, c.size), number(used, c.used))
+		w.after(t, "", "")
+		if got := w.record.At("storage", "big").Named("used_percent"); got.Quality != c.want {
+			t.Errorf("%+v: the usage is %s, %s", c, got.Value, got.Quality)
+		}
+	}
+}
+
 func TestPortFlapping(t *testing.T) {
 	needs.Time(t)
 	w := newWatched(t, shippedProfiles(t), "M.2.2.1.8.1=1")

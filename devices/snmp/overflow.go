@@ -25,7 +25,14 @@ func (t *tableState) markOverflows(d *device, w *row, batch []devices.Update) {
 		count, _ := total.firstUseful(t.cells(w))
 		unit := goodNumber(batch[total.times])
 		unreachable := unit > 0 && d.sizeIn(total.sizeIn, w.label) >= unit*(1<<32)
-		if batch[i].Quality != qualityRange && count.number != math.MaxInt32 && !unreachable {
+
+		// The used space of such a volume wraps next, and its percentage then looks right again.
+		used, _ := t.points[i].firstUseful(t.cells(w))
+		if batch[i].Quality == qualityRange && uint32(used.number) > math.MaxInt32 {
+			w.wrappedSize = count.number
+		}
+		wrapped := batch[i].Quality == qualityRange || w.wrappedSize != 0 && w.wrappedSize == count.number
+		if !wrapped && count.number != math.MaxInt32 && !unreachable {
 			continue
 		}
 		for k := range t.points {

@@ -30,6 +30,7 @@ type row struct {
 	label         string     // the name, made unique; set while the row is shown
 	gone          string     // its name, if the device no longer lists it and its index is synthetic; see vanishing
 	size          float64    // the value of its column called size, for size_in; 0 if that is not good
+	wrappedSize   uint64     // a count of allocation units that is known to have wrapped; 0 if there is none
 	hidden        bool
 	counters      []counter // counter state for rates, by point
 	discontinuity uint64    // ifCounterDiscontinuityTime
