@@ -232,3 +232,21 @@ test('a half-filled form outlasts a restart and a new sign-in, but not another u
   await expect(button(page, 'Account of admin')).toBeVisible();
   await expect(page.locator('dialog')).toHaveCount(0);
 });
+
+test('a display that is cut off for long hides its last picture', async ({ own, browser }) => {
+  await raise(own, 'kiln', 95);
+  await own.at('hq', 'create', '/displays/lobby', 'display', 'paths=/devices', 'playlist=alerts');
+  const { page } = await openDisplay(browser, (await own.at('hq', 'displays', 'link', 'lobby')).trim());
+  const alert = page.getByText('kiln is hot').first();
+  await expect(alert).toBeVisible();
+
+  await own.topology('stop', 'hq');
+  await expect(lost(page)).toBeVisible();
+  await expect(alert).toBeVisible();
+  await page.clock.setSystemTime(Date.now() + 11 * 60_000);
+  await expect(page.getByRole('heading', { name: 'Connecting…' })).toBeVisible();
+  await expect(alert).toBeHidden();
+
+  await own.topology('start', 'hq');
+  await expect(alert).toBeVisible();
+});
