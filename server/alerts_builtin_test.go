@@ -28,6 +28,7 @@ func TestBuiltinAlertsFire(t *testing.T) {
 	}{
 		{"disk-full", hq, "/system", "disk_full", fixed(model.Instant(model.TimeOf(time.Now())))},
 		{"certificate-expiring", hq, "/system", "certificate_not_after", fixed(model.Instant(model.TimeOf(time.Now().Add(time.Hour))))},
+		{"settings-damaged", hq, "/system", "settings_damaged", fixed(model.String("1 in all"))},
 		{"backup-incomplete", hq, "/system", "backup_omitted", fixed(model.String("history: the disk is full"))},
 		{"backup-failed", hq, "/system", "backup_state", fixed(model.String("failed"))},
 		{"clock-skew", hq, "/links/berlin", "skew", fixed(model.Duration(-time.Minute))},

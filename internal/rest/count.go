@@ -44,6 +44,7 @@ type EventCounts struct {
 	Approximate bool          `json:"approximate,omitempty" doc:"There were too many groups, so the counts of groups and intervals, and the number of values, may be too low."`
 	Missing     []MissingNode `json:"missing" nullable:"false" doc:"Nodes that did not answer. Their events that are replicated to other nodes were counted."`
 	MoreMissing int64         `json:"more_missing,omitempty" doc:"How many nodes are missing besides those that are named."`
+	Gaps        []EventGap    `json:"gaps,omitempty" nullable:"false" doc:"The times from which events are missing, or may be: the newest 100."`
 	Damaged     int64         `json:"damaged,omitempty" doc:"The number of events omitted because they are corrupt on this node's disk."`
 }
 
@@ -65,7 +66,7 @@ func (h *Handler) addCount() {
 		}
 		out := EventCounts{
 			Total: int64(counted.GetTotal()), Counts: []EventCount{}, Values: int64(counted.GetValues()), Approximate: counted.GetApproximate(), Missing: missingOf(counted.GetMissing()),
-			MoreMissing: int64(counted.GetMoreMissing()), Damaged: int64(counted.GetDamaged()),
+			MoreMissing: int64(counted.GetMoreMissing()), Damaged: int64(counted.GetDamaged()), Gaps: eventGapsOf(counted.GetGaps()),
 		}
 		for _, c := range counted.GetCounts() {
 			one := EventCount{Value: c.GetValue(), Time: c.GetTime(), Count: int64(c.GetCount())}

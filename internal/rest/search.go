@@ -23,7 +23,7 @@ type MissingNode struct {
 	ID     string `json:"id" doc:"The ID of the node."`
 	Name   string `json:"name" example:"berlin" doc:"The node's name."`
 	Path   string `json:"path" example:"/sites/berlin" doc:"Its mount point in this node's tree."`
-	Reason string `json:"reason" example:"down" doc:"down (not connected), timeout (no complete answer in time), refused, version (too old to support searches), or damaged (it answered, but has lost event files)."`
+	Reason string `json:"reason" example:"down" doc:"down (not connected), timeout (no complete answer in time), refused, version (too old to support searches), or damaged (it answered, but has lost event files or was restored)."`
 	Known  string `json:"known,omitempty" format:"date-time" doc:"The commit time of its newest event that is available from other nodes. Absent if there is none."`
 }
 
@@ -35,12 +35,30 @@ func missingOf(nodes []*apiv1.MissingNode) []MissingNode {
 	return out
 }
 
+// EventGap is a time from which events are missing, or may be.
+type EventGap struct {
+	Node     string `json:"node" example:"berlin" doc:"The node's name."`
+	Path     string `json:"path" example:"/sites/berlin/devices/syslog" doc:"The receiver, or else where the node's contexts are."`
+	Receiver bool   `json:"receiver,omitempty" doc:"Only what was sent to the device at path is concerned."`
+	From     string `json:"from,omitempty" format:"date-time" doc:"Its start. Absent for the beginning of the log."`
+	Until    string `json:"until" format:"date-time" doc:"Its end."`
+	Reason   string `json:"reason" example:"restart" doc:"files (missing or damaged), restore, restart, crash or failover."`
+}
+
+func eventGapsOf(gaps []*apiv1.EventGap) (out []EventGap) {
+	for _, g := range gaps {
+		out = append(out, EventGap{g.GetNode(), g.GetPath(), g.GetReceiver(), g.GetFrom(), g.GetUntil(), g.GetReason()})
+	}
+	return out
+}
+
 // SearchPage is a page of search results.
 type SearchPage struct {
 	Events      []Event       `json:"events" nullable:"false" doc:"In the order that was asked for."`
 	Cursor      string        `json:"cursor,omitempty" doc:"There may be more events, even if this page is not full: pass this as the parameter after."`
 	Missing     []MissingNode `json:"missing" nullable:"false" doc:"Nodes that did not answer. Their events that are replicated to other nodes were searched."`
 	MoreMissing int64         `json:"more_missing,omitempty" doc:"How many nodes are missing besides those that are named."`
+	Gaps        []EventGap    `json:"gaps,omitempty" nullable:"false" doc:"The times from which events are missing, or may be: the newest 100."`
 	Damaged     int64         `json:"damaged,omitempty" doc:"The number of events omitted because they are corrupt on this node's disk."`
 }
 
@@ -61,6 +79,7 @@ func (h *Handler) addSearch() {
 			return nil, err
 		}
 		out := SearchPage{Events: []Event{}, Cursor: page.GetCursor(), Missing: missingOf(page.GetMissing()), MoreMissing: int64(page.GetMoreMissing()), Damaged: int64(page.GetDamaged())}
+		out.Gaps = eventGapsOf(page.GetGaps())
 		for _, e := range page.GetEvents() {
 			out.Events = append(out.Events, eventOf(e))
 		}

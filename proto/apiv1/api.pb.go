@@ -5711,6 +5711,7 @@ type SearchResponse struct {
 	Missing       []*MissingNode         `protobuf:"bytes,3,rep,name=missing,proto3" json:"missing,omitempty"`
 	Damaged       uint32                 `protobuf:"varint,4,opt,name=damaged,proto3" json:"damaged,omitempty"`                            // events omitted because they are corrupt on this node's disk
 	MoreMissing   uint32                 `protobuf:"varint,5,opt,name=more_missing,json=moreMissing,proto3" json:"more_missing,omitempty"` // how many nodes are missing besides those that are named
+	Gaps          []*EventGap            `protobuf:"bytes,6,rep,name=gaps,proto3" json:"gaps,omitempty"`                                   // the newest 100 that concern this page
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5780,6 +5781,98 @@ func (x *SearchResponse) GetMoreMissing() uint32 {
 	return 0
 }
 
+func (x *SearchResponse) GetGaps() []*EventGap {
+	if x != nil {
+		return x.Gaps
+	}
+	return nil
+}
+
+// A time from which events are missing, or may be.
+type EventGap struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`          // the name of the node
+	Path          string                 `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`          // of the receiver, or else where the node's contexts are
+	Receiver      bool                   `protobuf:"varint,3,opt,name=receiver,proto3" json:"receiver,omitempty"` // only what was sent to the device at path is concerned
+	From          string                 `protobuf:"bytes,4,opt,name=from,proto3" json:"from,omitempty"`          // RFC 3339; empty for the beginning of the log
+	Until         string                 `protobuf:"bytes,5,opt,name=until,proto3" json:"until,omitempty"`
+	Reason        string                 `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"` // files, restore, restart, crash or failover
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EventGap) Reset() {
+	*x = EventGap{}
+	mi := &file_banyan_api_v1_api_proto_msgTypes[73]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EventGap) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EventGap) ProtoMessage() {}
+
+func (x *EventGap) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_api_v1_api_proto_msgTypes[73]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EventGap.ProtoReflect.Descriptor instead.
+func (*EventGap) Descriptor() ([]byte, []int) {
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{73}
+}
+
+func (x *EventGap) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *EventGap) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *EventGap) GetReceiver() bool {
+	if x != nil {
+		return x.Receiver
+	}
+	return false
+}
+
+func (x *EventGap) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+func (x *EventGap) GetUntil() string {
+	if x != nil {
+		return x.Until
+	}
+	return ""
+}
+
+func (x *EventGap) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 type CountRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Filter        *EventFilter           `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"`
@@ -5798,7 +5891,7 @@ type CountRequest struct {
 
 func (x *CountRequest) Reset() {
 	*x = CountRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[73]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5810,7 +5903,7 @@ func (x *CountRequest) String() string {
 func (*CountRequest) ProtoMessage() {}
 
 func (x *CountRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[73]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5823,7 +5916,7 @@ func (x *CountRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountRequest.ProtoReflect.Descriptor instead.
 func (*CountRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{73}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *CountRequest) GetFilter() *EventFilter {
@@ -5907,13 +6000,14 @@ type CountResponse struct {
 	Missing       []*MissingNode `protobuf:"bytes,5,rep,name=missing,proto3" json:"missing,omitempty"`
 	MoreMissing   uint32         `protobuf:"varint,6,opt,name=more_missing,json=moreMissing,proto3" json:"more_missing,omitempty"` // as in SearchResponse
 	Damaged       uint32         `protobuf:"varint,7,opt,name=damaged,proto3" json:"damaged,omitempty"`                            // as in SearchResponse
+	Gaps          []*EventGap    `protobuf:"bytes,8,rep,name=gaps,proto3" json:"gaps,omitempty"`                                   // as in SearchResponse
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CountResponse) Reset() {
 	*x = CountResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[74]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5925,7 +6019,7 @@ func (x *CountResponse) String() string {
 func (*CountResponse) ProtoMessage() {}
 
 func (x *CountResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[74]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5938,7 +6032,7 @@ func (x *CountResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountResponse.ProtoReflect.Descriptor instead.
 func (*CountResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{74}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *CountResponse) GetTotal() uint64 {
@@ -5990,6 +6084,13 @@ func (x *CountResponse) GetDamaged() uint32 {
 	return 0
 }
 
+func (x *CountResponse) GetGaps() []*EventGap {
+	if x != nil {
+		return x.Gaps
+	}
+	return nil
+}
+
 type EventCount struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Value         string                 `protobuf:"bytes,1,opt,name=value,proto3" json:"value,omitempty"`
@@ -6002,7 +6103,7 @@ type EventCount struct {
 
 func (x *EventCount) Reset() {
 	*x = EventCount{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[75]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6014,7 +6115,7 @@ func (x *EventCount) String() string {
 func (*EventCount) ProtoMessage() {}
 
 func (x *EventCount) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[75]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6027,7 +6128,7 @@ func (x *EventCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventCount.ProtoReflect.Descriptor instead.
 func (*EventCount) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{75}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *EventCount) GetValue() string {
@@ -6072,7 +6173,7 @@ type Sizes struct {
 
 func (x *Sizes) Reset() {
 	*x = Sizes{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[76]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6084,7 +6185,7 @@ func (x *Sizes) String() string {
 func (*Sizes) ProtoMessage() {}
 
 func (x *Sizes) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[76]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6097,7 +6198,7 @@ func (x *Sizes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sizes.ProtoReflect.Descriptor instead.
 func (*Sizes) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{76}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Sizes) GetLeast() float64 {
@@ -6149,7 +6250,7 @@ type MissingNode struct {
 
 func (x *MissingNode) Reset() {
 	*x = MissingNode{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[77]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6161,7 +6262,7 @@ func (x *MissingNode) String() string {
 func (*MissingNode) ProtoMessage() {}
 
 func (x *MissingNode) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[77]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6174,7 +6275,7 @@ func (x *MissingNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissingNode.ProtoReflect.Descriptor instead.
 func (*MissingNode) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{77}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *MissingNode) GetId() string {
@@ -6224,7 +6325,7 @@ type TailRequest struct {
 
 func (x *TailRequest) Reset() {
 	*x = TailRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[78]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6236,7 +6337,7 @@ func (x *TailRequest) String() string {
 func (*TailRequest) ProtoMessage() {}
 
 func (x *TailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[78]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6249,7 +6350,7 @@ func (x *TailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TailRequest.ProtoReflect.Descriptor instead.
 func (*TailRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{78}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *TailRequest) GetFilter() *EventFilter {
@@ -6290,7 +6391,7 @@ type TailResponse struct {
 
 func (x *TailResponse) Reset() {
 	*x = TailResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[79]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6302,7 +6403,7 @@ func (x *TailResponse) String() string {
 func (*TailResponse) ProtoMessage() {}
 
 func (x *TailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[79]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6315,7 +6416,7 @@ func (x *TailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TailResponse.ProtoReflect.Descriptor instead.
 func (*TailResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{79}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *TailResponse) GetEvents() []*Event {
@@ -6860,13 +6961,21 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\x05after\x18\x06 \x01(\tR\x05after\x12\x10\n" +
 	"\x03log\x18\a \x01(\tR\x03log\x12\x18\n" +
 	"\atimeout\x18\b \x01(\tR\atimeout\x12\x14\n" +
-	"\x05saved\x18\t \x01(\tR\x05saved\"\xc9\x01\n" +
+	"\x05saved\x18\t \x01(\tR\x05saved\"\xf6\x01\n" +
 	"\x0eSearchResponse\x12,\n" +
 	"\x06events\x18\x01 \x03(\v2\x14.banyan.api.v1.EventR\x06events\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x124\n" +
 	"\amissing\x18\x03 \x03(\v2\x1a.banyan.api.v1.MissingNodeR\amissing\x12\x18\n" +
 	"\adamaged\x18\x04 \x01(\rR\adamaged\x12!\n" +
-	"\fmore_missing\x18\x05 \x01(\rR\vmoreMissing\"\xfa\x01\n" +
+	"\fmore_missing\x18\x05 \x01(\rR\vmoreMissing\x12+\n" +
+	"\x04gaps\x18\x06 \x03(\v2\x17.banyan.api.v1.EventGapR\x04gaps\"\x90\x01\n" +
+	"\bEventGap\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
+	"\x04path\x18\x02 \x01(\tR\x04path\x12\x1a\n" +
+	"\breceiver\x18\x03 \x01(\bR\breceiver\x12\x12\n" +
+	"\x04from\x18\x04 \x01(\tR\x04from\x12\x14\n" +
+	"\x05until\x18\x05 \x01(\tR\x05until\x12\x16\n" +
+	"\x06reason\x18\x06 \x01(\tR\x06reason\"\xfa\x01\n" +
 	"\fCountRequest\x122\n" +
 	"\x06filter\x18\x01 \x01(\v2\x1a.banyan.api.v1.EventFilterR\x06filter\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\tR\x04from\x12\x14\n" +
@@ -6878,7 +6987,7 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\x02of\x18\b \x01(\tR\x02of\x12\x14\n" +
 	"\x05limit\x18\t \x01(\rR\x05limit\x12\x14\n" +
 	"\x05saved\x18\n" +
-	" \x01(\tR\x05saved\"\x85\x02\n" +
+	" \x01(\tR\x05saved\"\xb2\x02\n" +
 	"\rCountResponse\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\x04R\x05total\x121\n" +
 	"\x06counts\x18\x02 \x03(\v2\x19.banyan.api.v1.EventCountR\x06counts\x12\x16\n" +
@@ -6886,7 +6995,8 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\vapproximate\x18\x04 \x01(\bR\vapproximate\x124\n" +
 	"\amissing\x18\x05 \x03(\v2\x1a.banyan.api.v1.MissingNodeR\amissing\x12!\n" +
 	"\fmore_missing\x18\x06 \x01(\rR\vmoreMissing\x12\x18\n" +
-	"\adamaged\x18\a \x01(\rR\adamaged\"x\n" +
+	"\adamaged\x18\a \x01(\rR\adamaged\x12+\n" +
+	"\x04gaps\x18\b \x03(\v2\x17.banyan.api.v1.EventGapR\x04gaps\"x\n" +
 	"\n" +
 	"EventCount\x12\x14\n" +
 	"\x05value\x18\x01 \x01(\tR\x05value\x12\x12\n" +
@@ -6952,7 +7062,7 @@ func file_banyan_api_v1_api_proto_rawDescGZIP() []byte {
 	return file_banyan_api_v1_api_proto_rawDescData
 }
 
-var file_banyan_api_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 96)
+var file_banyan_api_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 97)
 var file_banyan_api_v1_api_proto_goTypes = []any{
 	(*Reading)(nil),               // 0: banyan.api.v1.Reading
 	(*GetRequest)(nil),            // 1: banyan.api.v1.GetRequest
@@ -7027,43 +7137,44 @@ var file_banyan_api_v1_api_proto_goTypes = []any{
 	(*ReadResponse)(nil),          // 70: banyan.api.v1.ReadResponse
 	(*SearchRequest)(nil),         // 71: banyan.api.v1.SearchRequest
 	(*SearchResponse)(nil),        // 72: banyan.api.v1.SearchResponse
-	(*CountRequest)(nil),          // 73: banyan.api.v1.CountRequest
-	(*CountResponse)(nil),         // 74: banyan.api.v1.CountResponse
-	(*EventCount)(nil),            // 75: banyan.api.v1.EventCount
-	(*Sizes)(nil),                 // 76: banyan.api.v1.Sizes
-	(*MissingNode)(nil),           // 77: banyan.api.v1.MissingNode
-	(*TailRequest)(nil),           // 78: banyan.api.v1.TailRequest
-	(*TailResponse)(nil),          // 79: banyan.api.v1.TailResponse
-	nil,                           // 80: banyan.api.v1.ContextInfo.TagsEntry
-	nil,                           // 81: banyan.api.v1.ContextInfo.TagSourcesEntry
-	nil,                           // 82: banyan.api.v1.Entry.TagsEntry
-	nil,                           // 83: banyan.api.v1.CallRequest.ArgumentsEntry
-	nil,                           // 84: banyan.api.v1.CallRequest.TextsEntry
-	nil,                           // 85: banyan.api.v1.CreateRequest.SettingsEntry
-	nil,                           // 86: banyan.api.v1.CreateRequest.TextsEntry
-	nil,                           // 87: banyan.api.v1.CreateEdit.SettingsEntry
-	nil,                           // 88: banyan.api.v1.CreateEdit.TextsEntry
-	nil,                           // 89: banyan.api.v1.CreateEdit.TagsEntry
-	nil,                           // 90: banyan.api.v1.ChangeEdit.SettingsEntry
-	nil,                           // 91: banyan.api.v1.ChangeEdit.TextsEntry
-	nil,                           // 92: banyan.api.v1.ChangeEdit.TagsEntry
-	nil,                           // 93: banyan.api.v1.ApplyResponse.SecretsEntry
-	nil,                           // 94: banyan.api.v1.ExportContext.SettingsEntry
-	nil,                           // 95: banyan.api.v1.ExportContext.TagsEntry
-	(*structpb.Value)(nil),        // 96: google.protobuf.Value
-	(*modelv1.CommandReport)(nil), // 97: banyan.model.v1.CommandReport
-	(modelv1.Type)(0),             // 98: banyan.model.v1.Type
-	(*modelv1.Samples)(nil),       // 99: banyan.model.v1.Samples
+	(*EventGap)(nil),              // 73: banyan.api.v1.EventGap
+	(*CountRequest)(nil),          // 74: banyan.api.v1.CountRequest
+	(*CountResponse)(nil),         // 75: banyan.api.v1.CountResponse
+	(*EventCount)(nil),            // 76: banyan.api.v1.EventCount
+	(*Sizes)(nil),                 // 77: banyan.api.v1.Sizes
+	(*MissingNode)(nil),           // 78: banyan.api.v1.MissingNode
+	(*TailRequest)(nil),           // 79: banyan.api.v1.TailRequest
+	(*TailResponse)(nil),          // 80: banyan.api.v1.TailResponse
+	nil,                           // 81: banyan.api.v1.ContextInfo.TagsEntry
+	nil,                           // 82: banyan.api.v1.ContextInfo.TagSourcesEntry
+	nil,                           // 83: banyan.api.v1.Entry.TagsEntry
+	nil,                           // 84: banyan.api.v1.CallRequest.ArgumentsEntry
+	nil,                           // 85: banyan.api.v1.CallRequest.TextsEntry
+	nil,                           // 86: banyan.api.v1.CreateRequest.SettingsEntry
+	nil,                           // 87: banyan.api.v1.CreateRequest.TextsEntry
+	nil,                           // 88: banyan.api.v1.CreateEdit.SettingsEntry
+	nil,                           // 89: banyan.api.v1.CreateEdit.TextsEntry
+	nil,                           // 90: banyan.api.v1.CreateEdit.TagsEntry
+	nil,                           // 91: banyan.api.v1.ChangeEdit.SettingsEntry
+	nil,                           // 92: banyan.api.v1.ChangeEdit.TextsEntry
+	nil,                           // 93: banyan.api.v1.ChangeEdit.TagsEntry
+	nil,                           // 94: banyan.api.v1.ApplyResponse.SecretsEntry
+	nil,                           // 95: banyan.api.v1.ExportContext.SettingsEntry
+	nil,                           // 96: banyan.api.v1.ExportContext.TagsEntry
+	(*structpb.Value)(nil),        // 97: google.protobuf.Value
+	(*modelv1.CommandReport)(nil), // 98: banyan.model.v1.CommandReport
+	(modelv1.Type)(0),             // 99: banyan.model.v1.Type
+	(*modelv1.Samples)(nil),       // 100: banyan.model.v1.Samples
 }
 var file_banyan_api_v1_api_proto_depIdxs = []int32{
-	96,  // 0: banyan.api.v1.Reading.value:type_name -> google.protobuf.Value
+	97,  // 0: banyan.api.v1.Reading.value:type_name -> google.protobuf.Value
 	8,   // 1: banyan.api.v1.ContextInfo.settings:type_name -> banyan.api.v1.SettingInfo
 	9,   // 2: banyan.api.v1.ContextInfo.variables:type_name -> banyan.api.v1.VariableInfo
 	10,  // 3: banyan.api.v1.ContextInfo.functions:type_name -> banyan.api.v1.FunctionInfo
 	6,   // 4: banyan.api.v1.ContextInfo.freshness:type_name -> banyan.api.v1.Freshness
 	4,   // 5: banyan.api.v1.ContextInfo.position:type_name -> banyan.api.v1.GeoPosition
-	80,  // 6: banyan.api.v1.ContextInfo.tags:type_name -> banyan.api.v1.ContextInfo.TagsEntry
-	81,  // 7: banyan.api.v1.ContextInfo.tag_sources:type_name -> banyan.api.v1.ContextInfo.TagSourcesEntry
+	81,  // 6: banyan.api.v1.ContextInfo.tags:type_name -> banyan.api.v1.ContextInfo.TagsEntry
+	82,  // 7: banyan.api.v1.ContextInfo.tag_sources:type_name -> banyan.api.v1.ContextInfo.TagSourcesEntry
 	7,   // 8: banyan.api.v1.Freshness.hops:type_name -> banyan.api.v1.FreshnessHop
 	0,   // 9: banyan.api.v1.SettingInfo.reading:type_name -> banyan.api.v1.Reading
 	0,   // 10: banyan.api.v1.VariableInfo.reading:type_name -> banyan.api.v1.Reading
@@ -7071,126 +7182,128 @@ var file_banyan_api_v1_api_proto_depIdxs = []int32{
 	11,  // 12: banyan.api.v1.FunctionInfo.results:type_name -> banyan.api.v1.FieldInfo
 	14,  // 13: banyan.api.v1.ListResponse.entries:type_name -> banyan.api.v1.Entry
 	4,   // 14: banyan.api.v1.Entry.position:type_name -> banyan.api.v1.GeoPosition
-	82,  // 15: banyan.api.v1.Entry.tags:type_name -> banyan.api.v1.Entry.TagsEntry
+	83,  // 15: banyan.api.v1.Entry.tags:type_name -> banyan.api.v1.Entry.TagsEntry
 	16,  // 16: banyan.api.v1.Entry.device:type_name -> banyan.api.v1.DeviceSummary
 	15,  // 17: banyan.api.v1.Entry.maintenance:type_name -> banyan.api.v1.Maintenance
 	17,  // 18: banyan.api.v1.DeviceSummary.values:type_name -> banyan.api.v1.KeyValue
 	18,  // 19: banyan.api.v1.DeviceSummary.matches:type_name -> banyan.api.v1.DeviceMatch
-	96,  // 20: banyan.api.v1.SetRequest.value:type_name -> google.protobuf.Value
+	97,  // 20: banyan.api.v1.SetRequest.value:type_name -> google.protobuf.Value
 	37,  // 21: banyan.api.v1.SetResponse.request:type_name -> banyan.api.v1.RequestInfo
-	97,  // 22: banyan.api.v1.SetResponse.command:type_name -> banyan.model.v1.CommandReport
-	83,  // 23: banyan.api.v1.CallRequest.arguments:type_name -> banyan.api.v1.CallRequest.ArgumentsEntry
-	84,  // 24: banyan.api.v1.CallRequest.texts:type_name -> banyan.api.v1.CallRequest.TextsEntry
+	98,  // 22: banyan.api.v1.SetResponse.command:type_name -> banyan.model.v1.CommandReport
+	84,  // 23: banyan.api.v1.CallRequest.arguments:type_name -> banyan.api.v1.CallRequest.ArgumentsEntry
+	85,  // 24: banyan.api.v1.CallRequest.texts:type_name -> banyan.api.v1.CallRequest.TextsEntry
 	23,  // 25: banyan.api.v1.CallResponse.results:type_name -> banyan.api.v1.Result
 	37,  // 26: banyan.api.v1.CallResponse.request:type_name -> banyan.api.v1.RequestInfo
-	97,  // 27: banyan.api.v1.CallResponse.command:type_name -> banyan.model.v1.CommandReport
-	96,  // 28: banyan.api.v1.Result.value:type_name -> google.protobuf.Value
-	85,  // 29: banyan.api.v1.CreateRequest.settings:type_name -> banyan.api.v1.CreateRequest.SettingsEntry
-	86,  // 30: banyan.api.v1.CreateRequest.texts:type_name -> banyan.api.v1.CreateRequest.TextsEntry
+	98,  // 27: banyan.api.v1.CallResponse.command:type_name -> banyan.model.v1.CommandReport
+	97,  // 28: banyan.api.v1.Result.value:type_name -> google.protobuf.Value
+	86,  // 29: banyan.api.v1.CreateRequest.settings:type_name -> banyan.api.v1.CreateRequest.SettingsEntry
+	87,  // 30: banyan.api.v1.CreateRequest.texts:type_name -> banyan.api.v1.CreateRequest.TextsEntry
 	37,  // 31: banyan.api.v1.CreateResponse.request:type_name -> banyan.api.v1.RequestInfo
 	37,  // 32: banyan.api.v1.RemoveResponse.request:type_name -> banyan.api.v1.RequestInfo
 	29,  // 33: banyan.api.v1.ApplyRequest.edits:type_name -> banyan.api.v1.Edit
 	30,  // 34: banyan.api.v1.Edit.create:type_name -> banyan.api.v1.CreateEdit
 	31,  // 35: banyan.api.v1.Edit.change:type_name -> banyan.api.v1.ChangeEdit
 	32,  // 36: banyan.api.v1.Edit.remove:type_name -> banyan.api.v1.RemoveEdit
-	87,  // 37: banyan.api.v1.CreateEdit.settings:type_name -> banyan.api.v1.CreateEdit.SettingsEntry
-	88,  // 38: banyan.api.v1.CreateEdit.texts:type_name -> banyan.api.v1.CreateEdit.TextsEntry
-	89,  // 39: banyan.api.v1.CreateEdit.tags:type_name -> banyan.api.v1.CreateEdit.TagsEntry
-	90,  // 40: banyan.api.v1.ChangeEdit.settings:type_name -> banyan.api.v1.ChangeEdit.SettingsEntry
-	91,  // 41: banyan.api.v1.ChangeEdit.texts:type_name -> banyan.api.v1.ChangeEdit.TextsEntry
+	88,  // 37: banyan.api.v1.CreateEdit.settings:type_name -> banyan.api.v1.CreateEdit.SettingsEntry
+	89,  // 38: banyan.api.v1.CreateEdit.texts:type_name -> banyan.api.v1.CreateEdit.TextsEntry
+	90,  // 39: banyan.api.v1.CreateEdit.tags:type_name -> banyan.api.v1.CreateEdit.TagsEntry
+	91,  // 40: banyan.api.v1.ChangeEdit.settings:type_name -> banyan.api.v1.ChangeEdit.SettingsEntry
+	92,  // 41: banyan.api.v1.ChangeEdit.texts:type_name -> banyan.api.v1.ChangeEdit.TextsEntry
 	5,   // 42: banyan.api.v1.ChangeEdit.position:type_name -> banyan.api.v1.PositionChange
-	92,  // 43: banyan.api.v1.ChangeEdit.tags:type_name -> banyan.api.v1.ChangeEdit.TagsEntry
+	93,  // 43: banyan.api.v1.ChangeEdit.tags:type_name -> banyan.api.v1.ChangeEdit.TagsEntry
 	37,  // 44: banyan.api.v1.ApplyResponse.request:type_name -> banyan.api.v1.RequestInfo
-	93,  // 45: banyan.api.v1.ApplyResponse.secrets:type_name -> banyan.api.v1.ApplyResponse.SecretsEntry
+	94,  // 45: banyan.api.v1.ApplyResponse.secrets:type_name -> banyan.api.v1.ApplyResponse.SecretsEntry
 	37,  // 46: banyan.api.v1.RequestsResponse.requests:type_name -> banyan.api.v1.RequestInfo
 	23,  // 47: banyan.api.v1.RequestInfo.results:type_name -> banyan.api.v1.Result
-	97,  // 48: banyan.api.v1.RequestInfo.command:type_name -> banyan.model.v1.CommandReport
+	98,  // 48: banyan.api.v1.RequestInfo.command:type_name -> banyan.model.v1.CommandReport
 	40,  // 49: banyan.api.v1.ExportResponse.kinds:type_name -> banyan.api.v1.ExportKind
 	42,  // 50: banyan.api.v1.ExportResponse.contexts:type_name -> banyan.api.v1.ExportContext
 	41,  // 51: banyan.api.v1.ExportKind.settings:type_name -> banyan.api.v1.ExportSetting
-	96,  // 52: banyan.api.v1.ExportSetting.default:type_name -> google.protobuf.Value
-	94,  // 53: banyan.api.v1.ExportContext.settings:type_name -> banyan.api.v1.ExportContext.SettingsEntry
-	95,  // 54: banyan.api.v1.ExportContext.tags:type_name -> banyan.api.v1.ExportContext.TagsEntry
+	97,  // 52: banyan.api.v1.ExportSetting.default:type_name -> google.protobuf.Value
+	95,  // 53: banyan.api.v1.ExportContext.settings:type_name -> banyan.api.v1.ExportContext.SettingsEntry
+	96,  // 54: banyan.api.v1.ExportContext.tags:type_name -> banyan.api.v1.ExportContext.TagsEntry
 	0,   // 55: banyan.api.v1.WatchResponse.readings:type_name -> banyan.api.v1.Reading
 	47,  // 56: banyan.api.v1.FollowResponse.definitions:type_name -> banyan.api.v1.Definitions
 	50,  // 57: banyan.api.v1.FollowResponse.samples:type_name -> banyan.api.v1.FollowSamples
 	51,  // 58: banyan.api.v1.FollowResponse.staleness:type_name -> banyan.api.v1.Staleness
 	48,  // 59: banyan.api.v1.Definitions.contexts:type_name -> banyan.api.v1.FollowContext
 	49,  // 60: banyan.api.v1.FollowContext.variables:type_name -> banyan.api.v1.FollowVariable
-	98,  // 61: banyan.api.v1.FollowVariable.type:type_name -> banyan.model.v1.Type
-	99,  // 62: banyan.api.v1.FollowSamples.samples:type_name -> banyan.model.v1.Samples
+	99,  // 61: banyan.api.v1.FollowVariable.type:type_name -> banyan.model.v1.Type
+	100, // 62: banyan.api.v1.FollowSamples.samples:type_name -> banyan.model.v1.Samples
 	52,  // 63: banyan.api.v1.Staleness.stale:type_name -> banyan.api.v1.StalePath
 	59,  // 64: banyan.api.v1.WhoResponse.sessions:type_name -> banyan.api.v1.Session
 	60,  // 65: banyan.api.v1.WhoResponse.explanation:type_name -> banyan.api.v1.Explanation
 	61,  // 66: banyan.api.v1.Explanation.hops:type_name -> banyan.api.v1.ExplainedHop
 	65,  // 67: banyan.api.v1.Event.fields:type_name -> banyan.api.v1.EventField
-	96,  // 68: banyan.api.v1.EventField.value:type_name -> google.protobuf.Value
+	97,  // 68: banyan.api.v1.EventField.value:type_name -> google.protobuf.Value
 	64,  // 69: banyan.api.v1.AppendRequest.events:type_name -> banyan.api.v1.Event
 	68,  // 70: banyan.api.v1.ReadRequest.filter:type_name -> banyan.api.v1.EventFilter
 	64,  // 71: banyan.api.v1.ReadResponse.events:type_name -> banyan.api.v1.Event
 	68,  // 72: banyan.api.v1.SearchRequest.filter:type_name -> banyan.api.v1.EventFilter
 	64,  // 73: banyan.api.v1.SearchResponse.events:type_name -> banyan.api.v1.Event
-	77,  // 74: banyan.api.v1.SearchResponse.missing:type_name -> banyan.api.v1.MissingNode
-	68,  // 75: banyan.api.v1.CountRequest.filter:type_name -> banyan.api.v1.EventFilter
-	75,  // 76: banyan.api.v1.CountResponse.counts:type_name -> banyan.api.v1.EventCount
-	77,  // 77: banyan.api.v1.CountResponse.missing:type_name -> banyan.api.v1.MissingNode
-	76,  // 78: banyan.api.v1.EventCount.sizes:type_name -> banyan.api.v1.Sizes
-	68,  // 79: banyan.api.v1.TailRequest.filter:type_name -> banyan.api.v1.EventFilter
-	64,  // 80: banyan.api.v1.TailResponse.events:type_name -> banyan.api.v1.Event
-	96,  // 81: banyan.api.v1.CallRequest.ArgumentsEntry.value:type_name -> google.protobuf.Value
-	96,  // 82: banyan.api.v1.CreateRequest.SettingsEntry.value:type_name -> google.protobuf.Value
-	96,  // 83: banyan.api.v1.CreateEdit.SettingsEntry.value:type_name -> google.protobuf.Value
-	96,  // 84: banyan.api.v1.ChangeEdit.SettingsEntry.value:type_name -> google.protobuf.Value
-	96,  // 85: banyan.api.v1.ExportContext.SettingsEntry.value:type_name -> google.protobuf.Value
-	1,   // 86: banyan.api.v1.TreeService.Get:input_type -> banyan.api.v1.GetRequest
-	2,   // 87: banyan.api.v1.TreeService.Describe:input_type -> banyan.api.v1.DescribeRequest
-	12,  // 88: banyan.api.v1.TreeService.List:input_type -> banyan.api.v1.ListRequest
-	19,  // 89: banyan.api.v1.TreeService.Set:input_type -> banyan.api.v1.SetRequest
-	21,  // 90: banyan.api.v1.TreeService.Call:input_type -> banyan.api.v1.CallRequest
-	24,  // 91: banyan.api.v1.TreeService.Create:input_type -> banyan.api.v1.CreateRequest
-	26,  // 92: banyan.api.v1.TreeService.Remove:input_type -> banyan.api.v1.RemoveRequest
-	28,  // 93: banyan.api.v1.TreeService.Apply:input_type -> banyan.api.v1.ApplyRequest
-	34,  // 94: banyan.api.v1.TreeService.Requests:input_type -> banyan.api.v1.RequestsRequest
-	36,  // 95: banyan.api.v1.TreeService.CancelRequest:input_type -> banyan.api.v1.CancelRequestRequest
-	38,  // 96: banyan.api.v1.TreeService.Export:input_type -> banyan.api.v1.ExportRequest
-	43,  // 97: banyan.api.v1.TreeService.Watch:input_type -> banyan.api.v1.WatchRequest
-	45,  // 98: banyan.api.v1.TreeService.Follow:input_type -> banyan.api.v1.FollowRequest
-	66,  // 99: banyan.api.v1.EventService.Append:input_type -> banyan.api.v1.AppendRequest
-	69,  // 100: banyan.api.v1.EventService.Read:input_type -> banyan.api.v1.ReadRequest
-	71,  // 101: banyan.api.v1.EventService.Search:input_type -> banyan.api.v1.SearchRequest
-	73,  // 102: banyan.api.v1.EventService.Count:input_type -> banyan.api.v1.CountRequest
-	78,  // 103: banyan.api.v1.EventService.Tail:input_type -> banyan.api.v1.TailRequest
-	53,  // 104: banyan.api.v1.SessionService.Login:input_type -> banyan.api.v1.LoginRequest
-	55,  // 105: banyan.api.v1.SessionService.Logout:input_type -> banyan.api.v1.LogoutRequest
-	57,  // 106: banyan.api.v1.SessionService.Who:input_type -> banyan.api.v1.WhoRequest
-	62,  // 107: banyan.api.v1.NodeService.Info:input_type -> banyan.api.v1.InfoRequest
-	0,   // 108: banyan.api.v1.TreeService.Get:output_type -> banyan.api.v1.Reading
-	3,   // 109: banyan.api.v1.TreeService.Describe:output_type -> banyan.api.v1.ContextInfo
-	13,  // 110: banyan.api.v1.TreeService.List:output_type -> banyan.api.v1.ListResponse
-	20,  // 111: banyan.api.v1.TreeService.Set:output_type -> banyan.api.v1.SetResponse
-	22,  // 112: banyan.api.v1.TreeService.Call:output_type -> banyan.api.v1.CallResponse
-	25,  // 113: banyan.api.v1.TreeService.Create:output_type -> banyan.api.v1.CreateResponse
-	27,  // 114: banyan.api.v1.TreeService.Remove:output_type -> banyan.api.v1.RemoveResponse
-	33,  // 115: banyan.api.v1.TreeService.Apply:output_type -> banyan.api.v1.ApplyResponse
-	35,  // 116: banyan.api.v1.TreeService.Requests:output_type -> banyan.api.v1.RequestsResponse
-	37,  // 117: banyan.api.v1.TreeService.CancelRequest:output_type -> banyan.api.v1.RequestInfo
-	39,  // 118: banyan.api.v1.TreeService.Export:output_type -> banyan.api.v1.ExportResponse
-	44,  // 119: banyan.api.v1.TreeService.Watch:output_type -> banyan.api.v1.WatchResponse
-	46,  // 120: banyan.api.v1.TreeService.Follow:output_type -> banyan.api.v1.FollowResponse
-	67,  // 121: banyan.api.v1.EventService.Append:output_type -> banyan.api.v1.AppendResponse
-	70,  // 122: banyan.api.v1.EventService.Read:output_type -> banyan.api.v1.ReadResponse
-	72,  // 123: banyan.api.v1.EventService.Search:output_type -> banyan.api.v1.SearchResponse
-	74,  // 124: banyan.api.v1.EventService.Count:output_type -> banyan.api.v1.CountResponse
-	79,  // 125: banyan.api.v1.EventService.Tail:output_type -> banyan.api.v1.TailResponse
-	54,  // 126: banyan.api.v1.SessionService.Login:output_type -> banyan.api.v1.LoginResponse
-	56,  // 127: banyan.api.v1.SessionService.Logout:output_type -> banyan.api.v1.LogoutResponse
-	58,  // 128: banyan.api.v1.SessionService.Who:output_type -> banyan.api.v1.WhoResponse
-	63,  // 129: banyan.api.v1.NodeService.Info:output_type -> banyan.api.v1.InfoResponse
-	108, // [108:130] is the sub-list for method output_type
-	86,  // [86:108] is the sub-list for method input_type
-	86,  // [86:86] is the sub-list for extension type_name
-	86,  // [86:86] is the sub-list for extension extendee
-	0,   // [0:86] is the sub-list for field type_name
+	78,  // 74: banyan.api.v1.SearchResponse.missing:type_name -> banyan.api.v1.MissingNode
+	73,  // 75: banyan.api.v1.SearchResponse.gaps:type_name -> banyan.api.v1.EventGap
+	68,  // 76: banyan.api.v1.CountRequest.filter:type_name -> banyan.api.v1.EventFilter
+	76,  // 77: banyan.api.v1.CountResponse.counts:type_name -> banyan.api.v1.EventCount
+	78,  // 78: banyan.api.v1.CountResponse.missing:type_name -> banyan.api.v1.MissingNode
+	73,  // 79: banyan.api.v1.CountResponse.gaps:type_name -> banyan.api.v1.EventGap
+	77,  // 80: banyan.api.v1.EventCount.sizes:type_name -> banyan.api.v1.Sizes
+	68,  // 81: banyan.api.v1.TailRequest.filter:type_name -> banyan.api.v1.EventFilter
+	64,  // 82: banyan.api.v1.TailResponse.events:type_name -> banyan.api.v1.Event
+	97,  // 83: banyan.api.v1.CallRequest.ArgumentsEntry.value:type_name -> google.protobuf.Value
+	97,  // 84: banyan.api.v1.CreateRequest.SettingsEntry.value:type_name -> google.protobuf.Value
+	97,  // 85: banyan.api.v1.CreateEdit.SettingsEntry.value:type_name -> google.protobuf.Value
+	97,  // 86: banyan.api.v1.ChangeEdit.SettingsEntry.value:type_name -> google.protobuf.Value
+	97,  // 87: banyan.api.v1.ExportContext.SettingsEntry.value:type_name -> google.protobuf.Value
+	1,   // 88: banyan.api.v1.TreeService.Get:input_type -> banyan.api.v1.GetRequest
+	2,   // 89: banyan.api.v1.TreeService.Describe:input_type -> banyan.api.v1.DescribeRequest
+	12,  // 90: banyan.api.v1.TreeService.List:input_type -> banyan.api.v1.ListRequest
+	19,  // 91: banyan.api.v1.TreeService.Set:input_type -> banyan.api.v1.SetRequest
+	21,  // 92: banyan.api.v1.TreeService.Call:input_type -> banyan.api.v1.CallRequest
+	24,  // 93: banyan.api.v1.TreeService.Create:input_type -> banyan.api.v1.CreateRequest
+	26,  // 94: banyan.api.v1.TreeService.Remove:input_type -> banyan.api.v1.RemoveRequest
+	28,  // 95: banyan.api.v1.TreeService.Apply:input_type -> banyan.api.v1.ApplyRequest
+	34,  // 96: banyan.api.v1.TreeService.Requests:input_type -> banyan.api.v1.RequestsRequest
+	36,  // 97: banyan.api.v1.TreeService.CancelRequest:input_type -> banyan.api.v1.CancelRequestRequest
+	38,  // 98: banyan.api.v1.TreeService.Export:input_type -> banyan.api.v1.ExportRequest
+	43,  // 99: banyan.api.v1.TreeService.Watch:input_type -> banyan.api.v1.WatchRequest
+	45,  // 100: banyan.api.v1.TreeService.Follow:input_type -> banyan.api.v1.FollowRequest
+	66,  // 101: banyan.api.v1.EventService.Append:input_type -> banyan.api.v1.AppendRequest
+	69,  // 102: banyan.api.v1.EventService.Read:input_type -> banyan.api.v1.ReadRequest
+	71,  // 103: banyan.api.v1.EventService.Search:input_type -> banyan.api.v1.SearchRequest
+	74,  // 104: banyan.api.v1.EventService.Count:input_type -> banyan.api.v1.CountRequest
+	79,  // 105: banyan.api.v1.EventService.Tail:input_type -> banyan.api.v1.TailRequest
+	53,  // 106: banyan.api.v1.SessionService.Login:input_type -> banyan.api.v1.LoginRequest
+	55,  // 107: banyan.api.v1.SessionService.Logout:input_type -> banyan.api.v1.LogoutRequest
+	57,  // 108: banyan.api.v1.SessionService.Who:input_type -> banyan.api.v1.WhoRequest
+	62,  // 109: banyan.api.v1.NodeService.Info:input_type -> banyan.api.v1.InfoRequest
+	0,   // 110: banyan.api.v1.TreeService.Get:output_type -> banyan.api.v1.Reading
+	3,   // 111: banyan.api.v1.TreeService.Describe:output_type -> banyan.api.v1.ContextInfo
+	13,  // 112: banyan.api.v1.TreeService.List:output_type -> banyan.api.v1.ListResponse
+	20,  // 113: banyan.api.v1.TreeService.Set:output_type -> banyan.api.v1.SetResponse
+	22,  // 114: banyan.api.v1.TreeService.Call:output_type -> banyan.api.v1.CallResponse
+	25,  // 115: banyan.api.v1.TreeService.Create:output_type -> banyan.api.v1.CreateResponse
+	27,  // 116: banyan.api.v1.TreeService.Remove:output_type -> banyan.api.v1.RemoveResponse
+	33,  // 117: banyan.api.v1.TreeService.Apply:output_type -> banyan.api.v1.ApplyResponse
+	35,  // 118: banyan.api.v1.TreeService.Requests:output_type -> banyan.api.v1.RequestsResponse
+	37,  // 119: banyan.api.v1.TreeService.CancelRequest:output_type -> banyan.api.v1.RequestInfo
+	39,  // 120: banyan.api.v1.TreeService.Export:output_type -> banyan.api.v1.ExportResponse
+	44,  // 121: banyan.api.v1.TreeService.Watch:output_type -> banyan.api.v1.WatchResponse
+	46,  // 122: banyan.api.v1.TreeService.Follow:output_type -> banyan.api.v1.FollowResponse
+	67,  // 123: banyan.api.v1.EventService.Append:output_type -> banyan.api.v1.AppendResponse
+	70,  // 124: banyan.api.v1.EventService.Read:output_type -> banyan.api.v1.ReadResponse
+	72,  // 125: banyan.api.v1.EventService.Search:output_type -> banyan.api.v1.SearchResponse
+	75,  // 126: banyan.api.v1.EventService.Count:output_type -> banyan.api.v1.CountResponse
+	80,  // 127: banyan.api.v1.EventService.Tail:output_type -> banyan.api.v1.TailResponse
+	54,  // 128: banyan.api.v1.SessionService.Login:output_type -> banyan.api.v1.LoginResponse
+	56,  // 129: banyan.api.v1.SessionService.Logout:output_type -> banyan.api.v1.LogoutResponse
+	58,  // 130: banyan.api.v1.SessionService.Who:output_type -> banyan.api.v1.WhoResponse
+	63,  // 131: banyan.api.v1.NodeService.Info:output_type -> banyan.api.v1.InfoResponse
+	110, // [110:132] is the sub-list for method output_type
+	88,  // [88:110] is the sub-list for method input_type
+	88,  // [88:88] is the sub-list for extension type_name
+	88,  // [88:88] is the sub-list for extension extendee
+	0,   // [0:88] is the sub-list for field type_name
 }
 
 func init() { file_banyan_api_v1_api_proto_init() }
@@ -7216,7 +7329,7 @@ func file_banyan_api_v1_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_banyan_api_v1_api_proto_rawDesc), len(file_banyan_api_v1_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   96,
+			NumMessages:   97,
 			NumExtensions: 0,
 			NumServices:   4,
 		},

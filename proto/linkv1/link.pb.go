@@ -6788,6 +6788,7 @@ type SearchResponse struct {
 	Nodes         []*SearchedNode        `protobuf:"bytes,3,rep,name=nodes,proto3" json:"nodes,omitempty"`                                 // the nodes that answered, and those that did not
 	MoreMissing   uint32                 `protobuf:"varint,4,opt,name=more_missing,json=moreMissing,proto3" json:"more_missing,omitempty"` // the number of further missing nodes that are not listed
 	ExactTerms    bool                   `protobuf:"varint,5,opt,name=exact_terms,json=exactTerms,proto3" json:"exact_terms,omitempty"`    // the node supports punctuation, phrases and anywhere; if false, it matched only single words in messages
+	Gaps          []*EventGap            `protobuf:"bytes,6,rep,name=gaps,proto3" json:"gaps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6857,6 +6858,90 @@ func (x *SearchResponse) GetExactTerms() bool {
 	return false
 }
 
+func (x *SearchResponse) GetGaps() []*EventGap {
+	if x != nil {
+		return x.Gaps
+	}
+	return nil
+}
+
+// A time from which events are missing, or may be.
+type EventGap struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          []byte                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Device        *modelv1.ContextId     `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"` // the receiver that was not listening; absent for the whole log
+	From          int64                  `protobuf:"fixed64,3,opt,name=from,proto3" json:"from,omitempty"`   // 0 for the beginning of the log
+	Until         int64                  `protobuf:"fixed64,4,opt,name=until,proto3" json:"until,omitempty"`
+	Reason        string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"` // files, restore, restart, crash or failover
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EventGap) Reset() {
+	*x = EventGap{}
+	mi := &file_banyan_link_v1_link_proto_msgTypes[80]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EventGap) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EventGap) ProtoMessage() {}
+
+func (x *EventGap) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_link_v1_link_proto_msgTypes[80]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EventGap.ProtoReflect.Descriptor instead.
+func (*EventGap) Descriptor() ([]byte, []int) {
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{80}
+}
+
+func (x *EventGap) GetNode() []byte {
+	if x != nil {
+		return x.Node
+	}
+	return nil
+}
+
+func (x *EventGap) GetDevice() *modelv1.ContextId {
+	if x != nil {
+		return x.Device
+	}
+	return nil
+}
+
+func (x *EventGap) GetFrom() int64 {
+	if x != nil {
+		return x.From
+	}
+	return 0
+}
+
+func (x *EventGap) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
+func (x *EventGap) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 // Whether a node answered. Its name and mount point are omitted, because any consumer that sees its
 // contexts knows them.
 type SearchedNode struct {
@@ -6869,7 +6954,7 @@ type SearchedNode struct {
 
 func (x *SearchedNode) Reset() {
 	*x = SearchedNode{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[80]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6881,7 +6966,7 @@ func (x *SearchedNode) String() string {
 func (*SearchedNode) ProtoMessage() {}
 
 func (x *SearchedNode) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[80]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6894,7 +6979,7 @@ func (x *SearchedNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchedNode.ProtoReflect.Descriptor instead.
 func (*SearchedNode) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{80}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *SearchedNode) GetNode() []byte {
@@ -6923,7 +7008,7 @@ type CountRequest struct {
 
 func (x *CountRequest) Reset() {
 	*x = CountRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[81]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6935,7 +7020,7 @@ func (x *CountRequest) String() string {
 func (*CountRequest) ProtoMessage() {}
 
 func (x *CountRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[81]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6948,7 +7033,7 @@ func (x *CountRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountRequest.ProtoReflect.Descriptor instead.
 func (*CountRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{81}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *CountRequest) GetSearch() *SearchRequest {
@@ -6998,13 +7083,14 @@ type CountResponse struct {
 	Least         uint32                 `protobuf:"varint,13,opt,name=least,proto3" json:"least,omitempty"`                                // the minimum severity counted, because the export includes nothing lower
 	MoreMissing   uint32                 `protobuf:"varint,14,opt,name=more_missing,json=moreMissing,proto3" json:"more_missing,omitempty"` // how many nodes did not answer either, and are not named
 	ExactTerms    bool                   `protobuf:"varint,15,opt,name=exact_terms,json=exactTerms,proto3" json:"exact_terms,omitempty"`    // as in SearchResponse
+	Gaps          []*EventGap            `protobuf:"bytes,16,rep,name=gaps,proto3" json:"gaps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CountResponse) Reset() {
 	*x = CountResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[82]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7016,7 +7102,7 @@ func (x *CountResponse) String() string {
 func (*CountResponse) ProtoMessage() {}
 
 func (x *CountResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[82]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7029,7 +7115,7 @@ func (x *CountResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountResponse.ProtoReflect.Descriptor instead.
 func (*CountResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{82}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *CountResponse) GetContexts() []*modelv1.ContextId {
@@ -7137,6 +7223,13 @@ func (x *CountResponse) GetExactTerms() bool {
 	return false
 }
 
+func (x *CountResponse) GetGaps() []*EventGap {
+	if x != nil {
+		return x.Gaps
+	}
+	return nil
+}
+
 // A source's events from this number up are counted, as far as the answering nodes have them. A
 // node that has older ones adds those.
 type CountedSource struct {
@@ -7149,7 +7242,7 @@ type CountedSource struct {
 
 func (x *CountedSource) Reset() {
 	*x = CountedSource{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[83]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7161,7 +7254,7 @@ func (x *CountedSource) String() string {
 func (*CountedSource) ProtoMessage() {}
 
 func (x *CountedSource) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[83]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7174,7 +7267,7 @@ func (x *CountedSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedSource.ProtoReflect.Descriptor instead.
 func (*CountedSource) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{83}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *CountedSource) GetSource() *Origin {
@@ -7223,7 +7316,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[84]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7235,7 +7328,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[84]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7248,7 +7341,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{84}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *HistoryRequest) GetPrincipal() *Principal {
@@ -7376,7 +7469,7 @@ type QuerySteps struct {
 
 func (x *QuerySteps) Reset() {
 	*x = QuerySteps{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[85]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7388,7 +7481,7 @@ func (x *QuerySteps) String() string {
 func (*QuerySteps) ProtoMessage() {}
 
 func (x *QuerySteps) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[85]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7401,7 +7494,7 @@ func (x *QuerySteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuerySteps.ProtoReflect.Descriptor instead.
 func (*QuerySteps) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{85}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *QuerySteps) GetStep() int64 {
@@ -7439,7 +7532,7 @@ type HistoryResponse struct {
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[86]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7451,7 +7544,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[86]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7464,7 +7557,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{86}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *HistoryResponse) GetSeries() []*HistorySeries {
@@ -7520,7 +7613,7 @@ type WithdrawnRequest struct {
 
 func (x *WithdrawnRequest) Reset() {
 	*x = WithdrawnRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[87]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7532,7 +7625,7 @@ func (x *WithdrawnRequest) String() string {
 func (*WithdrawnRequest) ProtoMessage() {}
 
 func (x *WithdrawnRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[87]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7545,7 +7638,7 @@ func (x *WithdrawnRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawnRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawnRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{87}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *WithdrawnRequest) GetEntries() []*StoredEntry {
@@ -7577,7 +7670,7 @@ type StoredEntry struct {
 
 func (x *StoredEntry) Reset() {
 	*x = StoredEntry{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7589,7 +7682,7 @@ func (x *StoredEntry) String() string {
 func (*StoredEntry) ProtoMessage() {}
 
 func (x *StoredEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7602,7 +7695,7 @@ func (x *StoredEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEntry.ProtoReflect.Descriptor instead.
 func (*StoredEntry) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{88}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *StoredEntry) GetPath() string {
@@ -7661,7 +7754,7 @@ type WithdrawnResponse struct {
 
 func (x *WithdrawnResponse) Reset() {
 	*x = WithdrawnResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7673,7 +7766,7 @@ func (x *WithdrawnResponse) String() string {
 func (*WithdrawnResponse) ProtoMessage() {}
 
 func (x *WithdrawnResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7686,7 +7779,7 @@ func (x *WithdrawnResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawnResponse.ProtoReflect.Descriptor instead.
 func (*WithdrawnResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{89}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *WithdrawnResponse) GetEntries() []Retention {
@@ -7749,7 +7842,7 @@ type HistorySeries struct {
 
 func (x *HistorySeries) Reset() {
 	*x = HistorySeries{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7761,7 +7854,7 @@ func (x *HistorySeries) String() string {
 func (*HistorySeries) ProtoMessage() {}
 
 func (x *HistorySeries) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7774,7 +7867,7 @@ func (x *HistorySeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistorySeries.ProtoReflect.Descriptor instead.
 func (*HistorySeries) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{90}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *HistorySeries) GetFailure() string {
@@ -7886,7 +7979,7 @@ type RemovedRequest struct {
 
 func (x *RemovedRequest) Reset() {
 	*x = RemovedRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7898,7 +7991,7 @@ func (x *RemovedRequest) String() string {
 func (*RemovedRequest) ProtoMessage() {}
 
 func (x *RemovedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7911,7 +8004,7 @@ func (x *RemovedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedRequest.ProtoReflect.Descriptor instead.
 func (*RemovedRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{91}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *RemovedRequest) GetBelow() string {
@@ -7941,7 +8034,7 @@ type RemovedResponse struct {
 
 func (x *RemovedResponse) Reset() {
 	*x = RemovedResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7953,7 +8046,7 @@ func (x *RemovedResponse) String() string {
 func (*RemovedResponse) ProtoMessage() {}
 
 func (x *RemovedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7966,7 +8059,7 @@ func (x *RemovedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedResponse.ProtoReflect.Descriptor instead.
 func (*RemovedResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{92}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *RemovedResponse) GetSeries() []*RemovedSeries {
@@ -8019,7 +8112,7 @@ type RemovedSeries struct {
 
 func (x *RemovedSeries) Reset() {
 	*x = RemovedSeries{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[93]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8031,7 +8124,7 @@ func (x *RemovedSeries) String() string {
 func (*RemovedSeries) ProtoMessage() {}
 
 func (x *RemovedSeries) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[93]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8044,7 +8137,7 @@ func (x *RemovedSeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedSeries.ProtoReflect.Descriptor instead.
 func (*RemovedSeries) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{93}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *RemovedSeries) GetAddress() string {
@@ -8158,7 +8251,7 @@ type RemovedAncestor struct {
 
 func (x *RemovedAncestor) Reset() {
 	*x = RemovedAncestor{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[94]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8170,7 +8263,7 @@ func (x *RemovedAncestor) String() string {
 func (*RemovedAncestor) ProtoMessage() {}
 
 func (x *RemovedAncestor) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[94]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8183,7 +8276,7 @@ func (x *RemovedAncestor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedAncestor.ProtoReflect.Descriptor instead.
 func (*RemovedAncestor) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{94}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *RemovedAncestor) GetPath() string {
@@ -8225,7 +8318,7 @@ type AggregateRequest struct {
 
 func (x *AggregateRequest) Reset() {
 	*x = AggregateRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[95]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8237,7 +8330,7 @@ func (x *AggregateRequest) String() string {
 func (*AggregateRequest) ProtoMessage() {}
 
 func (x *AggregateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[95]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8250,7 +8343,7 @@ func (x *AggregateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateRequest.ProtoReflect.Descriptor instead.
 func (*AggregateRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{95}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *AggregateRequest) GetAddresses() []string {
@@ -8325,7 +8418,7 @@ type AggregateResponse struct {
 
 func (x *AggregateResponse) Reset() {
 	*x = AggregateResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[96]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8337,7 +8430,7 @@ func (x *AggregateResponse) String() string {
 func (*AggregateResponse) ProtoMessage() {}
 
 func (x *AggregateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[96]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8350,7 +8443,7 @@ func (x *AggregateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateResponse.ProtoReflect.Descriptor instead.
 func (*AggregateResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{96}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *AggregateResponse) GetGroups() []*AggregateGroup {
@@ -8406,7 +8499,7 @@ type AggregateGroup struct {
 
 func (x *AggregateGroup) Reset() {
 	*x = AggregateGroup{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[97]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8418,7 +8511,7 @@ func (x *AggregateGroup) String() string {
 func (*AggregateGroup) ProtoMessage() {}
 
 func (x *AggregateGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[97]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8431,7 +8524,7 @@ func (x *AggregateGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateGroup.ProtoReflect.Descriptor instead.
 func (*AggregateGroup) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{97}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *AggregateGroup) GetGroup() uint32 {
@@ -8467,7 +8560,7 @@ type AggregateGap struct {
 
 func (x *AggregateGap) Reset() {
 	*x = AggregateGap{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[98]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8479,7 +8572,7 @@ func (x *AggregateGap) String() string {
 func (*AggregateGap) ProtoMessage() {}
 
 func (x *AggregateGap) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[98]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8492,7 +8585,7 @@ func (x *AggregateGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateGap.ProtoReflect.Descriptor instead.
 func (*AggregateGap) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{98}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *AggregateGap) GetIndex() uint32 {
@@ -8538,7 +8631,7 @@ type HistoryChangesRequest struct {
 
 func (x *HistoryChangesRequest) Reset() {
 	*x = HistoryChangesRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[99]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8550,7 +8643,7 @@ func (x *HistoryChangesRequest) String() string {
 func (*HistoryChangesRequest) ProtoMessage() {}
 
 func (x *HistoryChangesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[99]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8563,7 +8656,7 @@ func (x *HistoryChangesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryChangesRequest.ProtoReflect.Descriptor instead.
 func (*HistoryChangesRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{99}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *HistoryChangesRequest) GetPath() string {
@@ -8610,7 +8703,7 @@ type HistoryChanges struct {
 
 func (x *HistoryChanges) Reset() {
 	*x = HistoryChanges{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[100]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8622,7 +8715,7 @@ func (x *HistoryChanges) String() string {
 func (*HistoryChanges) ProtoMessage() {}
 
 func (x *HistoryChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[100]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8635,7 +8728,7 @@ func (x *HistoryChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryChanges.ProtoReflect.Descriptor instead.
 func (*HistoryChanges) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{100}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *HistoryChanges) GetScope() string {
@@ -8706,7 +8799,7 @@ type HistoryChange struct {
 
 func (x *HistoryChange) Reset() {
 	*x = HistoryChange{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[101]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8718,7 +8811,7 @@ func (x *HistoryChange) String() string {
 func (*HistoryChange) ProtoMessage() {}
 
 func (x *HistoryChange) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[101]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8731,7 +8824,7 @@ func (x *HistoryChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryChange.ProtoReflect.Descriptor instead.
 func (*HistoryChange) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{101}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *HistoryChange) GetPath() string {
@@ -8771,7 +8864,7 @@ type HistoryRevision struct {
 
 func (x *HistoryRevision) Reset() {
 	*x = HistoryRevision{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[102]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8783,7 +8876,7 @@ func (x *HistoryRevision) String() string {
 func (*HistoryRevision) ProtoMessage() {}
 
 func (x *HistoryRevision) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[102]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8796,7 +8889,7 @@ func (x *HistoryRevision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRevision.ProtoReflect.Descriptor instead.
 func (*HistoryRevision) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{102}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *HistoryRevision) GetAddress() string {
@@ -9342,14 +9435,21 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"EventPlace\x12.\n" +
 	"\x06source\x18\x01 \x01(\v2\x16.banyan.link.v1.OriginR\x06source\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x1c\n" +
-	"\tcommitted\x18\x03 \x01(\x10R\tcommitted\"\xf9\x01\n" +
+	"\tcommitted\x18\x03 \x01(\x10R\tcommitted\"\xa7\x02\n" +
 	"\x0eSearchResponse\x129\n" +
 	"\x05found\x18\x01 \x01(\v2#.banyan.link.v1.FetchEventsResponseR\x05found\x124\n" +
 	"\athrough\x18\x02 \x01(\v2\x1a.banyan.link.v1.EventPlaceR\athrough\x122\n" +
 	"\x05nodes\x18\x03 \x03(\v2\x1c.banyan.link.v1.SearchedNodeR\x05nodes\x12!\n" +
 	"\fmore_missing\x18\x04 \x01(\rR\vmoreMissing\x12\x1f\n" +
 	"\vexact_terms\x18\x05 \x01(\bR\n" +
-	"exactTerms\"[\n" +
+	"exactTerms\x12,\n" +
+	"\x04gaps\x18\x06 \x03(\v2\x18.banyan.link.v1.EventGapR\x04gaps\"\x94\x01\n" +
+	"\bEventGap\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\fR\x04node\x122\n" +
+	"\x06device\x18\x02 \x01(\v2\x1a.banyan.model.v1.ContextIdR\x06device\x12\x12\n" +
+	"\x04from\x18\x03 \x01(\x10R\x04from\x12\x14\n" +
+	"\x05until\x18\x04 \x01(\x10R\x05until\x12\x16\n" +
+	"\x06reason\x18\x05 \x01(\tR\x06reason\"[\n" +
 	"\fSearchedNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\fR\x04node\x127\n" +
 	"\aoutcome\x18\x02 \x01(\x0e2\x1d.banyan.link.v1.SearchOutcomeR\aoutcome\"\x92\x01\n" +
@@ -9357,7 +9457,7 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x06search\x18\x01 \x01(\v2\x1d.banyan.link.v1.SearchRequestR\x06search\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12+\n" +
 	"\x11every_nanoseconds\x18\x03 \x01(\x12R\x10everyNanoseconds\x12\x0e\n" +
-	"\x02of\x18\x04 \x01(\tR\x02of\"\xf4\x03\n" +
+	"\x02of\x18\x04 \x01(\tR\x02of\"\xa2\x04\n" +
 	"\rCountResponse\x126\n" +
 	"\bcontexts\x18\x01 \x03(\v2\x1a.banyan.model.v1.ContextIdR\bcontexts\x12\x14\n" +
 	"\x05words\x18\x02 \x03(\tR\x05words\x12\x1c\n" +
@@ -9375,7 +9475,8 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x05least\x18\r \x01(\rR\x05least\x12!\n" +
 	"\fmore_missing\x18\x0e \x01(\rR\vmoreMissing\x12\x1f\n" +
 	"\vexact_terms\x18\x0f \x01(\bR\n" +
-	"exactTerms\"S\n" +
+	"exactTerms\x12,\n" +
+	"\x04gaps\x18\x10 \x03(\v2\x18.banyan.link.v1.EventGapR\x04gaps\"S\n" +
 	"\rCountedSource\x12.\n" +
 	"\x06source\x18\x01 \x01(\v2\x16.banyan.link.v1.OriginR\x06source\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x04R\x04from\"\xe6\x04\n" +
@@ -9594,7 +9695,7 @@ func file_banyan_link_v1_link_proto_rawDescGZIP() []byte {
 }
 
 var file_banyan_link_v1_link_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_banyan_link_v1_link_proto_msgTypes = make([]protoimpl.MessageInfo, 104)
+var file_banyan_link_v1_link_proto_msgTypes = make([]protoimpl.MessageInfo, 105)
 var file_banyan_link_v1_link_proto_goTypes = []any{
 	(Resume)(0),                   // 0: banyan.link.v1.Resume
 	(LaneKind)(0),                 // 1: banyan.link.v1.LaneKind
@@ -9682,41 +9783,42 @@ var file_banyan_link_v1_link_proto_goTypes = []any{
 	(*SearchRequest)(nil),         // 83: banyan.link.v1.SearchRequest
 	(*EventPlace)(nil),            // 84: banyan.link.v1.EventPlace
 	(*SearchResponse)(nil),        // 85: banyan.link.v1.SearchResponse
-	(*SearchedNode)(nil),          // 86: banyan.link.v1.SearchedNode
-	(*CountRequest)(nil),          // 87: banyan.link.v1.CountRequest
-	(*CountResponse)(nil),         // 88: banyan.link.v1.CountResponse
-	(*CountedSource)(nil),         // 89: banyan.link.v1.CountedSource
-	(*HistoryRequest)(nil),        // 90: banyan.link.v1.HistoryRequest
-	(*QuerySteps)(nil),            // 91: banyan.link.v1.QuerySteps
-	(*HistoryResponse)(nil),       // 92: banyan.link.v1.HistoryResponse
-	(*WithdrawnRequest)(nil),      // 93: banyan.link.v1.WithdrawnRequest
-	(*StoredEntry)(nil),           // 94: banyan.link.v1.StoredEntry
-	(*WithdrawnResponse)(nil),     // 95: banyan.link.v1.WithdrawnResponse
-	(*HistorySeries)(nil),         // 96: banyan.link.v1.HistorySeries
-	(*RemovedRequest)(nil),        // 97: banyan.link.v1.RemovedRequest
-	(*RemovedResponse)(nil),       // 98: banyan.link.v1.RemovedResponse
-	(*RemovedSeries)(nil),         // 99: banyan.link.v1.RemovedSeries
-	(*RemovedAncestor)(nil),       // 100: banyan.link.v1.RemovedAncestor
-	(*AggregateRequest)(nil),      // 101: banyan.link.v1.AggregateRequest
-	(*AggregateResponse)(nil),     // 102: banyan.link.v1.AggregateResponse
-	(*AggregateGroup)(nil),        // 103: banyan.link.v1.AggregateGroup
-	(*AggregateGap)(nil),          // 104: banyan.link.v1.AggregateGap
-	(*HistoryChangesRequest)(nil), // 105: banyan.link.v1.HistoryChangesRequest
-	(*HistoryChanges)(nil),        // 106: banyan.link.v1.HistoryChanges
-	(*HistoryChange)(nil),         // 107: banyan.link.v1.HistoryChange
-	(*HistoryRevision)(nil),       // 108: banyan.link.v1.HistoryRevision
-	nil,                           // 109: banyan.link.v1.AggregateResponse.SameTimesEntry
-	(*modelv1.Epoch)(nil),         // 110: banyan.model.v1.Epoch
-	(*modelv1.Chain)(nil),         // 111: banyan.model.v1.Chain
-	(*modelv1.Error)(nil),         // 112: banyan.model.v1.Error
-	(*modelv1.Value)(nil),         // 113: banyan.model.v1.Value
-	(*modelv1.Samples)(nil),       // 114: banyan.model.v1.Samples
-	(*modelv1.Position)(nil),      // 115: banyan.model.v1.Position
-	(*modelv1.ContextId)(nil),     // 116: banyan.model.v1.ContextId
-	(*modelv1.Argument)(nil),      // 117: banyan.model.v1.Argument
-	(*modelv1.Location)(nil),      // 118: banyan.model.v1.Location
-	(*modelv1.CommandReport)(nil), // 119: banyan.model.v1.CommandReport
-	(modelv1.Right)(0),            // 120: banyan.model.v1.Right
+	(*EventGap)(nil),              // 86: banyan.link.v1.EventGap
+	(*SearchedNode)(nil),          // 87: banyan.link.v1.SearchedNode
+	(*CountRequest)(nil),          // 88: banyan.link.v1.CountRequest
+	(*CountResponse)(nil),         // 89: banyan.link.v1.CountResponse
+	(*CountedSource)(nil),         // 90: banyan.link.v1.CountedSource
+	(*HistoryRequest)(nil),        // 91: banyan.link.v1.HistoryRequest
+	(*QuerySteps)(nil),            // 92: banyan.link.v1.QuerySteps
+	(*HistoryResponse)(nil),       // 93: banyan.link.v1.HistoryResponse
+	(*WithdrawnRequest)(nil),      // 94: banyan.link.v1.WithdrawnRequest
+	(*StoredEntry)(nil),           // 95: banyan.link.v1.StoredEntry
+	(*WithdrawnResponse)(nil),     // 96: banyan.link.v1.WithdrawnResponse
+	(*HistorySeries)(nil),         // 97: banyan.link.v1.HistorySeries
+	(*RemovedRequest)(nil),        // 98: banyan.link.v1.RemovedRequest
+	(*RemovedResponse)(nil),       // 99: banyan.link.v1.RemovedResponse
+	(*RemovedSeries)(nil),         // 100: banyan.link.v1.RemovedSeries
+	(*RemovedAncestor)(nil),       // 101: banyan.link.v1.RemovedAncestor
+	(*AggregateRequest)(nil),      // 102: banyan.link.v1.AggregateRequest
+	(*AggregateResponse)(nil),     // 103: banyan.link.v1.AggregateResponse
+	(*AggregateGroup)(nil),        // 104: banyan.link.v1.AggregateGroup
+	(*AggregateGap)(nil),          // 105: banyan.link.v1.AggregateGap
+	(*HistoryChangesRequest)(nil), // 106: banyan.link.v1.HistoryChangesRequest
+	(*HistoryChanges)(nil),        // 107: banyan.link.v1.HistoryChanges
+	(*HistoryChange)(nil),         // 108: banyan.link.v1.HistoryChange
+	(*HistoryRevision)(nil),       // 109: banyan.link.v1.HistoryRevision
+	nil,                           // 110: banyan.link.v1.AggregateResponse.SameTimesEntry
+	(*modelv1.Epoch)(nil),         // 111: banyan.model.v1.Epoch
+	(*modelv1.Chain)(nil),         // 112: banyan.model.v1.Chain
+	(*modelv1.Error)(nil),         // 113: banyan.model.v1.Error
+	(*modelv1.Value)(nil),         // 114: banyan.model.v1.Value
+	(*modelv1.Samples)(nil),       // 115: banyan.model.v1.Samples
+	(*modelv1.Position)(nil),      // 116: banyan.model.v1.Position
+	(*modelv1.ContextId)(nil),     // 117: banyan.model.v1.ContextId
+	(*modelv1.Argument)(nil),      // 118: banyan.model.v1.Argument
+	(*modelv1.Location)(nil),      // 119: banyan.model.v1.Location
+	(*modelv1.CommandReport)(nil), // 120: banyan.model.v1.CommandReport
+	(modelv1.Right)(0),            // 121: banyan.model.v1.Right
 }
 var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	10,  // 0: banyan.link.v1.ConsumerFrame.hello:type_name -> banyan.link.v1.Hello
@@ -9738,11 +9840,11 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	18,  // 16: banyan.link.v1.ProviderFrame.freshness:type_name -> banyan.link.v1.Freshness
 	28,  // 17: banyan.link.v1.Bindings.origins:type_name -> banyan.link.v1.Origin
 	9,   // 18: banyan.link.v1.Bindings.paths:type_name -> banyan.link.v1.BindingPath
-	110, // 19: banyan.link.v1.Hello.epoch:type_name -> banyan.model.v1.Epoch
-	111, // 20: banyan.link.v1.Hello.chain:type_name -> banyan.model.v1.Chain
+	111, // 19: banyan.link.v1.Hello.epoch:type_name -> banyan.model.v1.Epoch
+	112, // 20: banyan.link.v1.Hello.chain:type_name -> banyan.model.v1.Chain
 	15,  // 21: banyan.link.v1.Hello.interest:type_name -> banyan.link.v1.Interest
-	110, // 22: banyan.link.v1.Welcome.epoch:type_name -> banyan.model.v1.Epoch
-	111, // 23: banyan.link.v1.Welcome.chain:type_name -> banyan.model.v1.Chain
+	111, // 22: banyan.link.v1.Welcome.epoch:type_name -> banyan.model.v1.Epoch
+	112, // 23: banyan.link.v1.Welcome.chain:type_name -> banyan.model.v1.Chain
 	0,   // 24: banyan.link.v1.Welcome.resume:type_name -> banyan.link.v1.Resume
 	28,  // 25: banyan.link.v1.Known.origins:type_name -> banyan.link.v1.Origin
 	13,  // 26: banyan.link.v1.Known.contexts:type_name -> banyan.link.v1.KnownContext
@@ -9752,19 +9854,19 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	29,  // 30: banyan.link.v1.HopFreshness.to:type_name -> banyan.link.v1.Hop
 	20,  // 31: banyan.link.v1.HopFreshness.lanes:type_name -> banyan.link.v1.LaneLag
 	1,   // 32: banyan.link.v1.LaneLag.kind:type_name -> banyan.link.v1.LaneKind
-	112, // 33: banyan.link.v1.Farewell.error:type_name -> banyan.model.v1.Error
+	113, // 33: banyan.link.v1.Farewell.error:type_name -> banyan.model.v1.Error
 	26,  // 34: banyan.link.v1.Beat.lanes:type_name -> banyan.link.v1.Lane
 	25,  // 35: banyan.link.v1.Beat.mute:type_name -> banyan.link.v1.MuteNode
 	1,   // 36: banyan.link.v1.Lane.kind:type_name -> banyan.link.v1.LaneKind
-	110, // 37: banyan.link.v1.Origin.epoch:type_name -> banyan.model.v1.Epoch
+	111, // 37: banyan.link.v1.Origin.epoch:type_name -> banyan.model.v1.Epoch
 	29,  // 38: banyan.link.v1.Route.hops:type_name -> banyan.link.v1.Hop
 	28,  // 39: banyan.link.v1.Delta.origins:type_name -> banyan.link.v1.Origin
 	30,  // 40: banyan.link.v1.Delta.routes:type_name -> banyan.link.v1.Route
 	32,  // 41: banyan.link.v1.Delta.definitions:type_name -> banyan.link.v1.Definition
 	34,  // 42: banyan.link.v1.Delta.removals:type_name -> banyan.link.v1.Removal
 	33,  // 43: banyan.link.v1.Definition.settings:type_name -> banyan.link.v1.SettingValue
-	113, // 44: banyan.link.v1.SettingValue.value:type_name -> banyan.model.v1.Value
-	114, // 45: banyan.link.v1.LiveSamples.samples:type_name -> banyan.model.v1.Samples
+	114, // 44: banyan.link.v1.SettingValue.value:type_name -> banyan.model.v1.Value
+	115, // 45: banyan.link.v1.LiveSamples.samples:type_name -> banyan.model.v1.Samples
 	37,  // 46: banyan.link.v1.Overlays.stale:type_name -> banyan.link.v1.Stale
 	42,  // 47: banyan.link.v1.ExecuteRequest.principal:type_name -> banyan.link.v1.Principal
 	43,  // 48: banyan.link.v1.ExecuteRequest.set:type_name -> banyan.link.v1.SetOperation
@@ -9773,16 +9875,16 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	46,  // 51: banyan.link.v1.ExecuteRequest.remove:type_name -> banyan.link.v1.RemoveOperation
 	47,  // 52: banyan.link.v1.ExecuteRequest.apply:type_name -> banyan.link.v1.ApplyOperation
 	38,  // 53: banyan.link.v1.ExecuteRequest.restricted:type_name -> banyan.link.v1.ExecuteRequest
-	115, // 54: banyan.link.v1.ExecuteRequest.owner:type_name -> banyan.model.v1.Position
-	116, // 55: banyan.link.v1.ExecuteRequest.target:type_name -> banyan.model.v1.ContextId
+	116, // 54: banyan.link.v1.ExecuteRequest.owner:type_name -> banyan.model.v1.Position
+	117, // 55: banyan.link.v1.ExecuteRequest.target:type_name -> banyan.model.v1.ContextId
 	39,  // 56: banyan.link.v1.AuthorsRequest.updates:type_name -> banyan.link.v1.Restriction
 	39,  // 57: banyan.link.v1.AuthorsResponse.stored:type_name -> banyan.link.v1.Restriction
 	39,  // 58: banyan.link.v1.Principal.restriction:type_name -> banyan.link.v1.Restriction
-	113, // 59: banyan.link.v1.SetOperation.value:type_name -> banyan.model.v1.Value
-	115, // 60: banyan.link.v1.SetOperation.expected:type_name -> banyan.model.v1.Position
-	117, // 61: banyan.link.v1.CallOperation.arguments:type_name -> banyan.model.v1.Argument
-	117, // 62: banyan.link.v1.CreateOperation.settings:type_name -> banyan.model.v1.Argument
-	115, // 63: banyan.link.v1.RemoveOperation.expected:type_name -> banyan.model.v1.Position
+	114, // 59: banyan.link.v1.SetOperation.value:type_name -> banyan.model.v1.Value
+	116, // 60: banyan.link.v1.SetOperation.expected:type_name -> banyan.model.v1.Position
+	118, // 61: banyan.link.v1.CallOperation.arguments:type_name -> banyan.model.v1.Argument
+	118, // 62: banyan.link.v1.CreateOperation.settings:type_name -> banyan.model.v1.Argument
+	116, // 63: banyan.link.v1.RemoveOperation.expected:type_name -> banyan.model.v1.Position
 	48,  // 64: banyan.link.v1.ApplyOperation.edits:type_name -> banyan.link.v1.Edit
 	45,  // 65: banyan.link.v1.Edit.create:type_name -> banyan.link.v1.CreateOperation
 	52,  // 66: banyan.link.v1.Edit.change:type_name -> banyan.link.v1.ChangeOperation
@@ -9794,45 +9896,45 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	52,  // 72: banyan.link.v1.TagOperation.change:type_name -> banyan.link.v1.ChangeOperation
 	50,  // 73: banyan.link.v1.TagOperation.locate:type_name -> banyan.link.v1.LocateOperation
 	52,  // 74: banyan.link.v1.LocateOperation.change:type_name -> banyan.link.v1.ChangeOperation
-	118, // 75: banyan.link.v1.LocateOperation.location:type_name -> banyan.model.v1.Location
-	115, // 76: banyan.link.v1.MoveOperation.expected:type_name -> banyan.model.v1.Position
-	117, // 77: banyan.link.v1.ChangeOperation.settings:type_name -> banyan.model.v1.Argument
-	115, // 78: banyan.link.v1.ChangeOperation.expected:type_name -> banyan.model.v1.Position
-	112, // 79: banyan.link.v1.ExecuteResponse.error:type_name -> banyan.model.v1.Error
-	115, // 80: banyan.link.v1.ExecuteResponse.revision:type_name -> banyan.model.v1.Position
-	117, // 81: banyan.link.v1.ExecuteResponse.results:type_name -> banyan.model.v1.Argument
+	119, // 75: banyan.link.v1.LocateOperation.location:type_name -> banyan.model.v1.Location
+	116, // 76: banyan.link.v1.MoveOperation.expected:type_name -> banyan.model.v1.Position
+	118, // 77: banyan.link.v1.ChangeOperation.settings:type_name -> banyan.model.v1.Argument
+	116, // 78: banyan.link.v1.ChangeOperation.expected:type_name -> banyan.model.v1.Position
+	113, // 79: banyan.link.v1.ExecuteResponse.error:type_name -> banyan.model.v1.Error
+	116, // 80: banyan.link.v1.ExecuteResponse.revision:type_name -> banyan.model.v1.Position
+	118, // 81: banyan.link.v1.ExecuteResponse.results:type_name -> banyan.model.v1.Argument
 	2,   // 82: banyan.link.v1.ExecuteResponse.fate:type_name -> banyan.link.v1.Fate
-	115, // 83: banyan.link.v1.ExecuteResponse.owner:type_name -> banyan.model.v1.Position
-	116, // 84: banyan.link.v1.ExecuteResponse.created:type_name -> banyan.model.v1.ContextId
-	119, // 85: banyan.link.v1.ExecuteResponse.command:type_name -> banyan.model.v1.CommandReport
+	116, // 83: banyan.link.v1.ExecuteResponse.owner:type_name -> banyan.model.v1.Position
+	117, // 84: banyan.link.v1.ExecuteResponse.created:type_name -> banyan.model.v1.ContextId
+	120, // 85: banyan.link.v1.ExecuteResponse.command:type_name -> banyan.model.v1.CommandReport
 	55,  // 86: banyan.link.v1.RedeemRequest.terms:type_name -> banyan.link.v1.ExportTerms
-	120, // 87: banyan.link.v1.ExportTerms.right:type_name -> banyan.model.v1.Right
-	112, // 88: banyan.link.v1.RedeemResponse.error:type_name -> banyan.model.v1.Error
+	121, // 87: banyan.link.v1.ExportTerms.right:type_name -> banyan.model.v1.Right
+	113, // 88: banyan.link.v1.RedeemResponse.error:type_name -> banyan.model.v1.Error
 	55,  // 89: banyan.link.v1.RedeemResponse.terms:type_name -> banyan.link.v1.ExportTerms
-	112, // 90: banyan.link.v1.MeetRequest.refused:type_name -> banyan.model.v1.Error
-	111, // 91: banyan.link.v1.MeetRequest.chain:type_name -> banyan.model.v1.Chain
-	112, // 92: banyan.link.v1.MeetResponse.error:type_name -> banyan.model.v1.Error
-	111, // 93: banyan.link.v1.MeetResponse.chain:type_name -> banyan.model.v1.Chain
+	113, // 90: banyan.link.v1.MeetRequest.refused:type_name -> banyan.model.v1.Error
+	112, // 91: banyan.link.v1.MeetRequest.chain:type_name -> banyan.model.v1.Chain
+	113, // 92: banyan.link.v1.MeetResponse.error:type_name -> banyan.model.v1.Error
+	112, // 93: banyan.link.v1.MeetResponse.chain:type_name -> banyan.model.v1.Chain
 	60,  // 94: banyan.link.v1.KeepRequest.keeping:type_name -> banyan.link.v1.Keeping
 	61,  // 95: banyan.link.v1.KeepRequest.answer:type_name -> banyan.link.v1.KeepAnswer
-	112, // 96: banyan.link.v1.KeepAnswer.refused:type_name -> banyan.model.v1.Error
+	113, // 96: banyan.link.v1.KeepAnswer.refused:type_name -> banyan.model.v1.Error
 	63,  // 97: banyan.link.v1.KeepResponse.offer:type_name -> banyan.link.v1.KeepOffer
 	63,  // 98: banyan.link.v1.RecoverResponse.backup:type_name -> banyan.link.v1.KeepOffer
-	112, // 99: banyan.link.v1.RecoverResponse.error:type_name -> banyan.model.v1.Error
+	113, // 99: banyan.link.v1.RecoverResponse.error:type_name -> banyan.model.v1.Error
 	42,  // 100: banyan.link.v1.ExplainRequest.principal:type_name -> banyan.link.v1.Principal
-	120, // 101: banyan.link.v1.ExplainRequest.right:type_name -> banyan.model.v1.Right
-	112, // 102: banyan.link.v1.ExplainResponse.error:type_name -> banyan.model.v1.Error
+	121, // 101: banyan.link.v1.ExplainRequest.right:type_name -> banyan.model.v1.Right
+	113, // 102: banyan.link.v1.ExplainResponse.error:type_name -> banyan.model.v1.Error
 	68,  // 103: banyan.link.v1.ExplainResponse.hops:type_name -> banyan.link.v1.ExplainedHop
-	120, // 104: banyan.link.v1.ExplainedHop.has:type_name -> banyan.model.v1.Right
-	120, // 105: banyan.link.v1.ExplainedHop.need:type_name -> banyan.model.v1.Right
+	121, // 104: banyan.link.v1.ExplainedHop.has:type_name -> banyan.model.v1.Right
+	121, // 105: banyan.link.v1.ExplainedHop.need:type_name -> banyan.model.v1.Right
 	70,  // 106: banyan.link.v1.InspectRequest.consumer:type_name -> banyan.link.v1.InspectResponse
 	72,  // 107: banyan.link.v1.InspectResponse.exports:type_name -> banyan.link.v1.InspectedExport
 	71,  // 108: banyan.link.v1.InspectResponse.learned:type_name -> banyan.link.v1.LearnedAddresses
-	120, // 109: banyan.link.v1.InspectedExport.right:type_name -> banyan.model.v1.Right
-	110, // 110: banyan.link.v1.OfferEventsRequest.epoch:type_name -> banyan.model.v1.Epoch
+	121, // 109: banyan.link.v1.InspectedExport.right:type_name -> banyan.model.v1.Right
+	111, // 110: banyan.link.v1.OfferEventsRequest.epoch:type_name -> banyan.model.v1.Epoch
 	74,  // 111: banyan.link.v1.OfferEventsRequest.logs:type_name -> banyan.link.v1.LogWish
 	3,   // 112: banyan.link.v1.LogWish.log:type_name -> banyan.link.v1.EventLog
-	110, // 113: banyan.link.v1.OfferEventsResponse.epoch:type_name -> banyan.model.v1.Epoch
+	111, // 113: banyan.link.v1.OfferEventsResponse.epoch:type_name -> banyan.model.v1.Epoch
 	76,  // 114: banyan.link.v1.OfferEventsResponse.logs:type_name -> banyan.link.v1.LogOffer
 	3,   // 115: banyan.link.v1.LogOffer.log:type_name -> banyan.link.v1.EventLog
 	77,  // 116: banyan.link.v1.LogOffer.ranges:type_name -> banyan.link.v1.EventRange
@@ -9840,81 +9942,84 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	77,  // 118: banyan.link.v1.FetchEventsRequest.ranges:type_name -> banyan.link.v1.EventRange
 	3,   // 119: banyan.link.v1.FetchEventsRequest.log:type_name -> banyan.link.v1.EventLog
 	80,  // 120: banyan.link.v1.FetchEventsResponse.pieces:type_name -> banyan.link.v1.EventPiece
-	116, // 121: banyan.link.v1.FetchEventsResponse.contexts:type_name -> banyan.model.v1.ContextId
+	117, // 121: banyan.link.v1.FetchEventsResponse.contexts:type_name -> banyan.model.v1.ContextId
 	77,  // 122: banyan.link.v1.EventPiece.range:type_name -> banyan.link.v1.EventRange
 	81,  // 123: banyan.link.v1.EventPiece.events:type_name -> banyan.link.v1.CopiedEvent
 	82,  // 124: banyan.link.v1.CopiedEvent.fields:type_name -> banyan.link.v1.CopiedField
-	113, // 125: banyan.link.v1.CopiedField.value:type_name -> banyan.model.v1.Value
+	114, // 125: banyan.link.v1.CopiedField.value:type_name -> banyan.model.v1.Value
 	42,  // 126: banyan.link.v1.SearchRequest.principal:type_name -> banyan.link.v1.Principal
 	3,   // 127: banyan.link.v1.SearchRequest.log:type_name -> banyan.link.v1.EventLog
 	84,  // 128: banyan.link.v1.SearchRequest.after:type_name -> banyan.link.v1.EventPlace
 	28,  // 129: banyan.link.v1.EventPlace.source:type_name -> banyan.link.v1.Origin
 	79,  // 130: banyan.link.v1.SearchResponse.found:type_name -> banyan.link.v1.FetchEventsResponse
 	84,  // 131: banyan.link.v1.SearchResponse.through:type_name -> banyan.link.v1.EventPlace
-	86,  // 132: banyan.link.v1.SearchResponse.nodes:type_name -> banyan.link.v1.SearchedNode
-	4,   // 133: banyan.link.v1.SearchedNode.outcome:type_name -> banyan.link.v1.SearchOutcome
-	83,  // 134: banyan.link.v1.CountRequest.search:type_name -> banyan.link.v1.SearchRequest
-	116, // 135: banyan.link.v1.CountResponse.contexts:type_name -> banyan.model.v1.ContextId
-	89,  // 136: banyan.link.v1.CountResponse.sources:type_name -> banyan.link.v1.CountedSource
-	86,  // 137: banyan.link.v1.CountResponse.nodes:type_name -> banyan.link.v1.SearchedNode
-	28,  // 138: banyan.link.v1.CountedSource.source:type_name -> banyan.link.v1.Origin
-	42,  // 139: banyan.link.v1.HistoryRequest.principal:type_name -> banyan.link.v1.Principal
-	97,  // 140: banyan.link.v1.HistoryRequest.removed:type_name -> banyan.link.v1.RemovedRequest
-	101, // 141: banyan.link.v1.HistoryRequest.aggregate:type_name -> banyan.link.v1.AggregateRequest
-	105, // 142: banyan.link.v1.HistoryRequest.changes:type_name -> banyan.link.v1.HistoryChangesRequest
-	93,  // 143: banyan.link.v1.HistoryRequest.withdrawn:type_name -> banyan.link.v1.WithdrawnRequest
-	91,  // 144: banyan.link.v1.HistoryRequest.steps:type_name -> banyan.link.v1.QuerySteps
-	96,  // 145: banyan.link.v1.HistoryResponse.series:type_name -> banyan.link.v1.HistorySeries
-	98,  // 146: banyan.link.v1.HistoryResponse.removed:type_name -> banyan.link.v1.RemovedResponse
-	102, // 147: banyan.link.v1.HistoryResponse.aggregate:type_name -> banyan.link.v1.AggregateResponse
-	106, // 148: banyan.link.v1.HistoryResponse.changes:type_name -> banyan.link.v1.HistoryChanges
-	95,  // 149: banyan.link.v1.HistoryResponse.withdrawn:type_name -> banyan.link.v1.WithdrawnResponse
-	94,  // 150: banyan.link.v1.WithdrawnRequest.entries:type_name -> banyan.link.v1.StoredEntry
-	5,   // 151: banyan.link.v1.WithdrawnResponse.entries:type_name -> banyan.link.v1.Retention
-	99,  // 152: banyan.link.v1.RemovedResponse.series:type_name -> banyan.link.v1.RemovedSeries
-	100, // 153: banyan.link.v1.RemovedSeries.above:type_name -> banyan.link.v1.RemovedAncestor
-	103, // 154: banyan.link.v1.AggregateResponse.groups:type_name -> banyan.link.v1.AggregateGroup
-	104, // 155: banyan.link.v1.AggregateResponse.gaps:type_name -> banyan.link.v1.AggregateGap
-	109, // 156: banyan.link.v1.AggregateResponse.same_times:type_name -> banyan.link.v1.AggregateResponse.SameTimesEntry
-	107, // 157: banyan.link.v1.HistoryChanges.contexts:type_name -> banyan.link.v1.HistoryChange
-	108, // 158: banyan.link.v1.HistoryChanges.revisions:type_name -> banyan.link.v1.HistoryRevision
-	6,   // 159: banyan.link.v1.LinkService.Follow:input_type -> banyan.link.v1.ConsumerFrame
-	6,   // 160: banyan.link.v1.LinkService.Bulk:input_type -> banyan.link.v1.ConsumerFrame
-	38,  // 161: banyan.link.v1.LinkService.Execute:input_type -> banyan.link.v1.ExecuteRequest
-	38,  // 162: banyan.link.v1.LinkService.Look:input_type -> banyan.link.v1.ExecuteRequest
-	57,  // 163: banyan.link.v1.LinkService.Meet:input_type -> banyan.link.v1.MeetRequest
-	66,  // 164: banyan.link.v1.LinkService.Explain:input_type -> banyan.link.v1.ExplainRequest
-	69,  // 165: banyan.link.v1.LinkService.Inspect:input_type -> banyan.link.v1.InspectRequest
-	73,  // 166: banyan.link.v1.LinkService.OfferEvents:input_type -> banyan.link.v1.OfferEventsRequest
-	78,  // 167: banyan.link.v1.LinkService.FetchEvents:input_type -> banyan.link.v1.FetchEventsRequest
-	83,  // 168: banyan.link.v1.LinkService.Search:input_type -> banyan.link.v1.SearchRequest
-	87,  // 169: banyan.link.v1.LinkService.Count:input_type -> banyan.link.v1.CountRequest
-	90,  // 170: banyan.link.v1.LinkService.History:input_type -> banyan.link.v1.HistoryRequest
-	40,  // 171: banyan.link.v1.LinkService.Authors:input_type -> banyan.link.v1.AuthorsRequest
-	59,  // 172: banyan.link.v1.LinkService.Keep:input_type -> banyan.link.v1.KeepRequest
-	54,  // 173: banyan.link.v1.JoinService.Redeem:input_type -> banyan.link.v1.RedeemRequest
-	64,  // 174: banyan.link.v1.JoinService.Recover:input_type -> banyan.link.v1.RecoverRequest
-	7,   // 175: banyan.link.v1.LinkService.Follow:output_type -> banyan.link.v1.ProviderFrame
-	7,   // 176: banyan.link.v1.LinkService.Bulk:output_type -> banyan.link.v1.ProviderFrame
-	53,  // 177: banyan.link.v1.LinkService.Execute:output_type -> banyan.link.v1.ExecuteResponse
-	53,  // 178: banyan.link.v1.LinkService.Look:output_type -> banyan.link.v1.ExecuteResponse
-	58,  // 179: banyan.link.v1.LinkService.Meet:output_type -> banyan.link.v1.MeetResponse
-	67,  // 180: banyan.link.v1.LinkService.Explain:output_type -> banyan.link.v1.ExplainResponse
-	70,  // 181: banyan.link.v1.LinkService.Inspect:output_type -> banyan.link.v1.InspectResponse
-	75,  // 182: banyan.link.v1.LinkService.OfferEvents:output_type -> banyan.link.v1.OfferEventsResponse
-	79,  // 183: banyan.link.v1.LinkService.FetchEvents:output_type -> banyan.link.v1.FetchEventsResponse
-	85,  // 184: banyan.link.v1.LinkService.Search:output_type -> banyan.link.v1.SearchResponse
-	88,  // 185: banyan.link.v1.LinkService.Count:output_type -> banyan.link.v1.CountResponse
-	92,  // 186: banyan.link.v1.LinkService.History:output_type -> banyan.link.v1.HistoryResponse
-	41,  // 187: banyan.link.v1.LinkService.Authors:output_type -> banyan.link.v1.AuthorsResponse
-	62,  // 188: banyan.link.v1.LinkService.Keep:output_type -> banyan.link.v1.KeepResponse
-	56,  // 189: banyan.link.v1.JoinService.Redeem:output_type -> banyan.link.v1.RedeemResponse
-	65,  // 190: banyan.link.v1.JoinService.Recover:output_type -> banyan.link.v1.RecoverResponse
-	175, // [175:191] is the sub-list for method output_type
-	159, // [159:175] is the sub-list for method input_type
-	159, // [159:159] is the sub-list for extension type_name
-	159, // [159:159] is the sub-list for extension extendee
-	0,   // [0:159] is the sub-list for field type_name
+	87,  // 132: banyan.link.v1.SearchResponse.nodes:type_name -> banyan.link.v1.SearchedNode
+	86,  // 133: banyan.link.v1.SearchResponse.gaps:type_name -> banyan.link.v1.EventGap
+	117, // 134: banyan.link.v1.EventGap.device:type_name -> banyan.model.v1.ContextId
+	4,   // 135: banyan.link.v1.SearchedNode.outcome:type_name -> banyan.link.v1.SearchOutcome
+	83,  // 136: banyan.link.v1.CountRequest.search:type_name -> banyan.link.v1.SearchRequest
+	117, // 137: banyan.link.v1.CountResponse.contexts:type_name -> banyan.model.v1.ContextId
+	90,  // 138: banyan.link.v1.CountResponse.sources:type_name -> banyan.link.v1.CountedSource
+	87,  // 139: banyan.link.v1.CountResponse.nodes:type_name -> banyan.link.v1.SearchedNode
+	86,  // 140: banyan.link.v1.CountResponse.gaps:type_name -> banyan.link.v1.EventGap
+	28,  // 141: banyan.link.v1.CountedSource.source:type_name -> banyan.link.v1.Origin
+	42,  // 142: banyan.link.v1.HistoryRequest.principal:type_name -> banyan.link.v1.Principal
+	98,  // 143: banyan.link.v1.HistoryRequest.removed:type_name -> banyan.link.v1.RemovedRequest
+	102, // 144: banyan.link.v1.HistoryRequest.aggregate:type_name -> banyan.link.v1.AggregateRequest
+	106, // 145: banyan.link.v1.HistoryRequest.changes:type_name -> banyan.link.v1.HistoryChangesRequest
+	94,  // 146: banyan.link.v1.HistoryRequest.withdrawn:type_name -> banyan.link.v1.WithdrawnRequest
+	92,  // 147: banyan.link.v1.HistoryRequest.steps:type_name -> banyan.link.v1.QuerySteps
+	97,  // 148: banyan.link.v1.HistoryResponse.series:type_name -> banyan.link.v1.HistorySeries
+	99,  // 149: banyan.link.v1.HistoryResponse.removed:type_name -> banyan.link.v1.RemovedResponse
+	103, // 150: banyan.link.v1.HistoryResponse.aggregate:type_name -> banyan.link.v1.AggregateResponse
+	107, // 151: banyan.link.v1.HistoryResponse.changes:type_name -> banyan.link.v1.HistoryChanges
+	96,  // 152: banyan.link.v1.HistoryResponse.withdrawn:type_name -> banyan.link.v1.WithdrawnResponse
+	95,  // 153: banyan.link.v1.WithdrawnRequest.entries:type_name -> banyan.link.v1.StoredEntry
+	5,   // 154: banyan.link.v1.WithdrawnResponse.entries:type_name -> banyan.link.v1.Retention
+	100, // 155: banyan.link.v1.RemovedResponse.series:type_name -> banyan.link.v1.RemovedSeries
+	101, // 156: banyan.link.v1.RemovedSeries.above:type_name -> banyan.link.v1.RemovedAncestor
+	104, // 157: banyan.link.v1.AggregateResponse.groups:type_name -> banyan.link.v1.AggregateGroup
+	105, // 158: banyan.link.v1.AggregateResponse.gaps:type_name -> banyan.link.v1.AggregateGap
+	110, // 159: banyan.link.v1.AggregateResponse.same_times:type_name -> banyan.link.v1.AggregateResponse.SameTimesEntry
+	108, // 160: banyan.link.v1.HistoryChanges.contexts:type_name -> banyan.link.v1.HistoryChange
+	109, // 161: banyan.link.v1.HistoryChanges.revisions:type_name -> banyan.link.v1.HistoryRevision
+	6,   // 162: banyan.link.v1.LinkService.Follow:input_type -> banyan.link.v1.ConsumerFrame
+	6,   // 163: banyan.link.v1.LinkService.Bulk:input_type -> banyan.link.v1.ConsumerFrame
+	38,  // 164: banyan.link.v1.LinkService.Execute:input_type -> banyan.link.v1.ExecuteRequest
+	38,  // 165: banyan.link.v1.LinkService.Look:input_type -> banyan.link.v1.ExecuteRequest
+	57,  // 166: banyan.link.v1.LinkService.Meet:input_type -> banyan.link.v1.MeetRequest
+	66,  // 167: banyan.link.v1.LinkService.Explain:input_type -> banyan.link.v1.ExplainRequest
+	69,  // 168: banyan.link.v1.LinkService.Inspect:input_type -> banyan.link.v1.InspectRequest
+	73,  // 169: banyan.link.v1.LinkService.OfferEvents:input_type -> banyan.link.v1.OfferEventsRequest
+	78,  // 170: banyan.link.v1.LinkService.FetchEvents:input_type -> banyan.link.v1.FetchEventsRequest
+	83,  // 171: banyan.link.v1.LinkService.Search:input_type -> banyan.link.v1.SearchRequest
+	88,  // 172: banyan.link.v1.LinkService.Count:input_type -> banyan.link.v1.CountRequest
+	91,  // 173: banyan.link.v1.LinkService.History:input_type -> banyan.link.v1.HistoryRequest
+	40,  // 174: banyan.link.v1.LinkService.Authors:input_type -> banyan.link.v1.AuthorsRequest
+	59,  // 175: banyan.link.v1.LinkService.Keep:input_type -> banyan.link.v1.KeepRequest
+	54,  // 176: banyan.link.v1.JoinService.Redeem:input_type -> banyan.link.v1.RedeemRequest
+	64,  // 177: banyan.link.v1.JoinService.Recover:input_type -> banyan.link.v1.RecoverRequest
+	7,   // 178: banyan.link.v1.LinkService.Follow:output_type -> banyan.link.v1.ProviderFrame
+	7,   // 179: banyan.link.v1.LinkService.Bulk:output_type -> banyan.link.v1.ProviderFrame
+	53,  // 180: banyan.link.v1.LinkService.Execute:output_type -> banyan.link.v1.ExecuteResponse
+	53,  // 181: banyan.link.v1.LinkService.Look:output_type -> banyan.link.v1.ExecuteResponse
+	58,  // 182: banyan.link.v1.LinkService.Meet:output_type -> banyan.link.v1.MeetResponse
+	67,  // 183: banyan.link.v1.LinkService.Explain:output_type -> banyan.link.v1.ExplainResponse
+	70,  // 184: banyan.link.v1.LinkService.Inspect:output_type -> banyan.link.v1.InspectResponse
+	75,  // 185: banyan.link.v1.LinkService.OfferEvents:output_type -> banyan.link.v1.OfferEventsResponse
+	79,  // 186: banyan.link.v1.LinkService.FetchEvents:output_type -> banyan.link.v1.FetchEventsResponse
+	85,  // 187: banyan.link.v1.LinkService.Search:output_type -> banyan.link.v1.SearchResponse
+	89,  // 188: banyan.link.v1.LinkService.Count:output_type -> banyan.link.v1.CountResponse
+	93,  // 189: banyan.link.v1.LinkService.History:output_type -> banyan.link.v1.HistoryResponse
+	41,  // 190: banyan.link.v1.LinkService.Authors:output_type -> banyan.link.v1.AuthorsResponse
+	62,  // 191: banyan.link.v1.LinkService.Keep:output_type -> banyan.link.v1.KeepResponse
+	56,  // 192: banyan.link.v1.JoinService.Redeem:output_type -> banyan.link.v1.RedeemResponse
+	65,  // 193: banyan.link.v1.JoinService.Recover:output_type -> banyan.link.v1.RecoverResponse
+	178, // [178:194] is the sub-list for method output_type
+	162, // [162:178] is the sub-list for method input_type
+	162, // [162:162] is the sub-list for extension type_name
+	162, // [162:162] is the sub-list for extension extendee
+	0,   // [0:162] is the sub-list for field type_name
 }
 
 func init() { file_banyan_link_v1_link_proto_init() }
@@ -9986,7 +10091,7 @@ func file_banyan_link_v1_link_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_banyan_link_v1_link_proto_rawDesc), len(file_banyan_link_v1_link_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   104,
+			NumMessages:   105,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -15,6 +15,7 @@ type Gap struct {
 	model.EventRange
 	After, Before model.Time           // commit times of the events on either side; 0 if those are not here
 	Severities    model.SeverityCounts // lost events by severity; zeros if unknown
+	InFiles       bool                 // they were stored here
 
 	after, before run // runs of the events on either side; from is 0 if there is none
 }

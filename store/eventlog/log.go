@@ -62,14 +62,17 @@ type Log struct {
 	epoch model.Epoch
 	log   hclog.Logger
 
-	store   *store.Store // watches the clock
-	replica bool         // the log of a cluster member
+	store   *store.Store       // watches the clock
+	replica bool               // the log of a cluster member
+	openEnd extent.FixedReader // see openEndMark
 
 	writing      sync.Mutex // held to write, start or drop a segment; guards the rest of this group
 	active       *segmentWriter
 	unsealed     []*segmentWriter // segments that are no longer written to, but still have a WAL
 	extent       *extent.File     // nil if none is kept
-	filesChecked time.Time        // when checkFiles last ran
+	copied       extent.Extent    // what node.db has of it; zero until the log is open
+	copiedAt     time.Time
+	filesChecked time.Time // when checkFiles last ran
 
 	reading   sync.RWMutex    // read-locked by readers of several segments; a merge only ever tries it
 	dropping  sync.RWMutex    // held while a segment is dropped; see hold
@@ -104,7 +107,11 @@ func Open(ctx context.Context, s *store.Store, cfg Config) (*Log, error) {
 	l := &Log{cfg: cfg, dir: extent.LogDir(s.Directory(), cfg.Log), node: s.Node(), epoch: s.Epoch(), log: s.Logger().Named(cfg.Log.String() + "s"), store: s}
 	l.background = make(chan struct{}, 1)
 	l.replica = s.IsReplica()
-	if err := l.open(ctx, extent.Read(l.extentName(), s.RevisionChain())); err != nil {
+	x, err := l.readExtent(ctx)
+	if err == nil {
+		err = l.open(ctx, x)
+	}
+	if err != nil {
 		full := sqlite.IsFullAt(s.Directory(), err)
 		return nil, errors.Join(sqlite.CannotOpen(l.dir, err, full), l.Close())
 	}
@@ -152,6 +159,7 @@ func (l *Log) open(ctx context.Context, x *extent.Extent) error {
 		return err
 	}
 
+	l.openEnd = l.active.marks[openEndMark]
 	l.findKept(x)
 	if err := l.findMissing(ctx); err != nil {
 		return err
@@ -260,6 +268,9 @@ func (l *Log) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.closeExtent()
+	if l.active != nil && l.copied.Ordinal != 0 {
+		_ = l.copyExtent(l.keptAfter, true) // an earlier end is harmless
+	}
 	var problems []error
 	for _, s := range l.segments {
 		problems = append(problems, s.close())

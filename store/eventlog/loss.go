@@ -27,7 +27,8 @@ type Loss struct {
 	Missing        bool   // the file is gone or ends too early, rather than unreadable
 	After, Through model.EventKey
 	Severities     model.SeverityCounts
-	copies         bool // it had events of other nodes
+	copies         bool       // it had events of other nodes
+	noticed        model.Time // the start that missed the newest file, before which it may have had more events; else 0
 }
 
 // lossAt describes the placeholder at an index. The caller holds mu or writing.
@@ -38,6 +39,9 @@ func (l *Log) lossAt(i int) Loss {
 		loss.Severities[severity] = n - min(n, s.begin.Counts[severity])
 	}
 	loss.copies = loss.Severities.Sum() > end.Number-s.begin.Number
+	if r := l.openEnd; len(r) == 16 && model.EventKey(r.Next()) == end.Key {
+		loss.noticed = model.Time(r.Next())
+	}
 	return loss
 }
 
@@ -61,14 +65,26 @@ func (loss *Loss) atLeast(minSeverity model.Severity) (events uint64) {
 	return events
 }
 
-// Incomplete reports whether a search may miss events that are in lost files.
-func (l *Log) Incomplete(q *Search) bool {
-	return slices.ContainsFunc(l.Losses(), func(loss Loss) bool {
+// Span returns the times between which the lost events arrived. from is 0 for the beginning of the log.
+func (loss *Loss) Span() (from, until model.Time) {
+	if loss.After != 0 {
+		from = loss.After.Time()
+	}
+	return from, max(loss.Through.Time(), loss.noticed)
+}
+
+// LossesOf returns the losses that may have had events which a search asks for.
+func (l *Log) LossesOf(q *Search) []Loss {
+	return slices.DeleteFunc(l.Losses(), func(loss Loss) bool {
+		from, until := loss.Span()
 		// Copies may have been committed at any time before they arrived.
-		reachesLoss := q.Until == 0 || q.Until > loss.After.Time() || loss.copies
-		return loss.atLeast(q.Least) > 0 && q.From <= loss.Through.Time() && reachesLoss
+		endsBefore := q.Until != 0 && q.Until <= from && !loss.copies
+		return loss.atLeast(q.Least) == 0 || q.From > until || endsBefore
 	})
 }
+
+// Incomplete reports whether a search may miss events that are in lost files.
+func (l *Log) Incomplete(q *Search) bool { return len(l.LossesOf(q)) > 0 }
 
 // LostIn counts the events of the lost files that a page has passed over.
 func (l *Log) LostIn(q *Query, page *Page) (events uint64) {
@@ -217,7 +233,7 @@ func (l *Log) redoDropped() error {
 func (l *Log) lostInFiles() (gaps []Gap) {
 	add := func(of model.EventSource, lost numberSet) {
 		for _, s := range lost {
-			gaps = append(gaps, Gap{EventRange: model.EventRange{EventSource: of, First: s.first, Last: s.last, Lost: true}})
+			gaps = append(gaps, Gap{EventRange: model.EventRange{EventSource: of, First: s.first, Last: s.last, Lost: true}, InFiles: true})
 		}
 	}
 	l.mu.RLock()

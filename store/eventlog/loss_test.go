@@ -10,6 +10,7 @@ import (
 
 	"banyan/internal/testing/needs"
 	"banyan/model"
+	"banyan/store"
 	"banyan/store/internal/extent"
 )
 
@@ -177,6 +178,53 @@ func TestLossOutlivesAFailedStart(t *testing.T) {
 	openEventsOf(t, l.node.reopen().reopen().reopen(), l.cfg).hasLost(10, 50)
 }
 
+func TestLossIsNoticedWithoutTheExtent(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		files           []uint64
+		lost, discarded uint64
+	}{{[]uint64{1}, 10, 10}, {[]uint64{3}, 30, 0}, {[]uint64{1, 2, 3}, 60, 60}} {
+		l := threeFiles(t, true)
+		l.mustWrite(model.Event{Name: "message", Severity: model.SeverityInfo}) // only Close copies this end
+		if err := errors.Join(l.Close(), os.Remove(l.extentName())); err != nil {
+			t.Fatal(err)
+		}
+		newest := uint64(0)
+		if slices.Contains(c.files, 3) {
+			newest = 1
+		}
+		l.moveFiles(l.dir, t.TempDir(), c.files)
+		l = l.reopen()
+		left := 61 - int(c.lost+newest)
+		l.hasLost(c.lost+newest, left)
+
+		if err := l.DropMissing(); err != nil {
+			t.Fatal(err)
+		}
+		if c.discarded > 0 {
+			l.reopen().hasLost(0, left)
+		}
+	}
+}
+
+// After a power cut, the extent may end before the newest file did.
+func TestLossOfTheNewestFileLastsUntilTheStart(t *testing.T) {
+	t.Parallel()
+	l := threeFiles(t, true)
+	after := Search{From: l.Last().Time() + model.Time(20*time.Second)}
+	if err := errors.Join(l.Close(), os.Remove(l.file(3))); err != nil {
+		t.Fatal(err)
+	}
+	l = l.reopen().reopen()
+	if !l.Incomplete(&after) || l.Incomplete(&Search{From: model.TimeOf(time.Now()) + 1}) {
+		t.Errorf("the loss is %+v", l.Losses())
+	}
+}
+
+func (l *eventLog) markRestored() error {
+	return store.MarkRestored(l.node.t.Context(), filepath.Join(l.store.Directory(), "node.db"), store.Restore{After: l.epoch})
+}
+
 func TestNothingElseLooksLikeALostFile(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -194,8 +242,9 @@ func TestNothingElseLooksLikeALostFile(t *testing.T) {
 		}},
 		"retention that cannot write the extent": {50, func(l *eventLog) error { return errors.Join(l.extent.Close(), l.drop(l.segments[0])) }},
 		"a torn extent": {50, func(l *eventLog) error {
-			_, err := l.extent.WriteAt([]byte{1}, int64(extent.FixedBytes)-1)
-			return errors.Join(err, os.Remove(l.file(1)))
+			err := l.drop(l.segments[0])
+			_, torn := l.extent.WriteAt([]byte{1}, int64(extent.FixedBytes)-1)
+			return errors.Join(err, torn)
 		}},
 		"the directory of an older version": {50, func(l *eventLog) error { return errors.Join(l.removeExtent(), l.drop(l.segments[0])) }},
 		"retention during a downgrade": {50, func(l *eventLog) error {
@@ -205,9 +254,11 @@ func TestNothingElseLooksLikeALostFile(t *testing.T) {
 			return errors.Join(err, os.Remove(l.file(1)), os.WriteFile(l.extentName(), stored, 0o600))
 		}},
 		"a restore with events": {20, func(l *eventLog) error {
-			return errors.Join(l.removeExtent(), l.Close(), os.Remove(l.file(1)), os.Remove(l.file(3)))
+			return errors.Join(l.removeExtent(), l.Close(), os.Remove(l.file(1)), os.Remove(l.file(3)), l.markRestored())
 		}},
-		"a restore without events": {0, func(l *eventLog) error { return errors.Join(l.removeExtent(), l.Close(), os.RemoveAll(l.dir)) }},
+		"a restore without events": {0, func(l *eventLog) error {
+			return errors.Join(l.removeExtent(), l.Close(), os.RemoveAll(l.dir), l.markRestored())
+		}},
 		"the extent of another node": {0, func(l *eventLog) error {
 			other := openEvents(t, Config{})
 			err := errors.Join(other.Close(), os.Rename(l.extentName(), other.extentName()))

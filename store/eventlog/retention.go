@@ -1,6 +1,7 @@
 package eventlog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -68,7 +69,19 @@ func (l *Log) Tend(ctx context.Context, now model.Time, keep Retention) error {
 	if err := l.trim(model.TimeOf(cutoff), keep, segment+log); err != nil {
 		return errors.Join(eventFailure("dropping segments", err), full)
 	}
-	return full
+	return cmp.Or(l.copyExtent(l.keptAfter, false), full)
+}
+
+// DropMissing drops the gaps of missing files at the beginning of the log, as retention would in the end.
+func (l *Log) DropMissing() error {
+	l.writing.Lock()
+	defer l.writing.Unlock()
+	for len(l.segments) > 1 && l.segments[0].missing {
+		if err := l.drop(l.segments[0]); err != nil {
+			return eventFailure("dropping segments", err)
+		}
+	}
+	return nil
 }
 
 // rotate checkpoints the active segment, and starts the next one if it is full.

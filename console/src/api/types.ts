@@ -39,6 +39,7 @@ export type IncidentStep = Schemas['IncidentStep'];
 export type NewIncident = Schemas['NewIncident'];
 export type KeptRequest = Schemas['KeptRequest'];
 export type LogEvent = Schemas['Event'];
+export type EventGap = Schemas['EventGap'];
 export type MissingNode = Schemas['MissingNode'];
 export type NodeInfo = Schemas['Node'];
 export type Overview = Schemas['NetworkStatus'];

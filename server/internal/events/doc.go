@@ -9,5 +9,5 @@
 //     own events.
 //   - search: Searches and counts of events, locally and through mounts.
 //   - correlation: Runs event processors and rules, as contexts of the tree.
-//   - failovergaps: Marks the gap that a failover leaves in syslog messages, traps and flows.
+//   - failovergaps: Marks the gap that a failover, a restart or a crash leaves in syslog messages, traps and flows.
 package events

@@ -24,8 +24,8 @@ type Counters struct {
 // because the remaining segments cannot show that the oldest or the newest one is gone.
 //
 // The end is written after each commit, without an fsync, so it is never ahead of the segments. The
-// beginning is fsynced before retention removes a file. An extent that is missing or torn is
-// ignored, and backups have none. A cluster member needs none: it stores the beginning with its
+// beginning is fsynced before retention removes a file. If it is missing or torn, a less recent
+// copy in node.db is used. A cluster member needs none: it stores the beginning with its
 // entries, and its Raft log has the end.
 type Extent struct {
 	Writer     model.Epoch // epoch of the process that wrote the extent
@@ -98,9 +98,17 @@ func (x *Extent) fixed(epochsSum uint32) []byte {
 // Read returns a stored extent, or nil if there is none that was written in one of the given
 // epochs.
 func Read(file string, epochs model.Chain) *Extent {
-	const epochBytes = 24
 	raw, err := os.ReadFile(file)
-	if err != nil || len(raw) < FixedBytes || (len(raw)-FixedBytes)%epochBytes != 0 {
+	if err != nil {
+		return nil
+	}
+	return Decode(raw, epochs)
+}
+
+// Decode is Read for what Encode has returned.
+func Decode(raw []byte, epochs model.Chain) *Extent {
+	const epochBytes = 24
+	if len(raw) < FixedBytes || (len(raw)-FixedBytes)%epochBytes != 0 {
 		return nil
 	}
 	sum := crc32.Checksum(raw[FixedBytes:], sqlite.Castagnoli)
@@ -157,19 +165,25 @@ func Open(name string) (*File, error) {
 	return &File{File: file, epochs: -1}, nil
 }
 
+// Encode returns the stored form of an extent.
+func (x *Extent) Encode() []byte {
+	var epochs []byte
+	for _, b := range x.Epochs {
+		epochs = AppendFixed(epochs, b.Epoch.Ordinal, b.Epoch.Random, b.First)
+	}
+	return append(x.fixed(crc32.Checksum(epochs, sqlite.Castagnoli)), epochs...)
+}
+
 // Put writes an extent, without an fsync.
 func (f *File) Put(x *Extent) error {
 	if f.epochs == len(x.Epochs) {
 		_, err := f.WriteAt(x.fixed(f.epochsSum), 0)
 		return err
 	}
-	var epochs []byte
-	for _, b := range x.Epochs {
-		epochs = AppendFixed(epochs, b.Epoch.Ordinal, b.Epoch.Random, b.First)
-	}
+	raw := x.Encode()
 	f.epochs = -1
-	f.epochsSum = crc32.Checksum(epochs, sqlite.Castagnoli)
-	n, err := f.WriteAt(append(x.fixed(f.epochsSum), epochs...), 0)
+	f.epochsSum = crc32.Checksum(raw[FixedBytes:], sqlite.Castagnoli)
+	n, err := f.WriteAt(raw, 0)
 	if err == nil {
 		f.epochs = len(x.Epochs)
 		err = f.Truncate(int64(n))

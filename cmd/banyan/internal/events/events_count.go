@@ -85,6 +85,7 @@ type countsJSON struct {
 	Missing     []missingJSON `json:"missing"`
 	MoreMissing uint32        `json:"more_missing,omitempty"`
 	Damaged     uint32        `json:"damaged,omitempty"`
+	Gaps        []gapJSON     `json:"gaps,omitempty"`
 }
 
 type countJSON struct {
@@ -107,8 +108,9 @@ func countEvents(ctx context.Context, c *cli.Invocation, client *cli.Client, q *
 	if err != nil {
 		return err
 	}
+	outages := withGaps(nil, answer.GetGaps())
 	if c.JSON {
-		form := countsJSON{answer.GetTotal(), []countJSON{}, answer.GetValues(), answer.GetApproximate(), missingForms(answer.GetMissing()), answer.GetMoreMissing(), answer.GetDamaged()}
+		form := countsJSON{answer.GetTotal(), []countJSON{}, answer.GetValues(), answer.GetApproximate(), missingForms(answer.GetMissing()), answer.GetMoreMissing(), answer.GetDamaged(), outages}
 		for _, group := range answer.GetCounts() {
 			form.Counts = append(form.Counts, countForm(group))
 		}
@@ -128,7 +130,7 @@ func countEvents(ctx context.Context, c *cli.Invocation, client *cli.Client, q *
 	if answer.GetApproximate() {
 		c.Note("There are too many groups to count exactly, so some counts may be too low. The total is %d events.", answer.GetTotal())
 	}
-	noteGaps(c, &resultGaps{answer.GetMissing(), answer.GetMoreMissing(), answer.GetDamaged()})
+	noteGaps(c, &resultGaps{answer.GetMissing(), answer.GetMoreMissing(), answer.GetDamaged(), outages})
 	return nil
 }
 

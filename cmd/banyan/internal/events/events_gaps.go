@@ -15,11 +15,15 @@ func newEventsGaps(c *cli.Invocation) *cobra.Command {
 retention on their node, and ranges whose files on this node are missing or damaged. The
 totals include events below the replicated severity. CRITICAL, ERROR and WARNING are empty if
 the severities are unknown. AFTER and BEFORE are the times at which the node stored the events
-on either side of the gap.`,
+on either side of the gap.
+
+It also lists the time that a restore has lost, and the times in which a receiver of syslog,
+traps or flows was not listening. Nobody can count those events. To stop reporting them, and
+files that you have deleted on purpose, run "banyan call /events:discard_lost".`,
 		Example: "  banyan events gaps",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return listOfLog(c, cmd, log, "gaps", "gaps", "nothing is lost", "node", "mount", "events", "critical", "error", "warning", "after", "before")
+			return listOfLog(c, cmd, log, "gaps", "gaps", "nothing is lost", "node", "mount", "events", "critical", "error", "warning", "after", "before", "reason", "receiver")
 		},
 	}
 	addLogFlag(cmd, &log)

@@ -91,7 +91,7 @@ func searchEvents(ctx context.Context, c *cli.Invocation, client *cli.Client, q 
 		slices.Reverse(found)
 	}
 	if c.JSON {
-		form := foundJSON{[]eventJSON{}, missingForms(gaps.missing), gaps.others, gaps.damaged}
+		form := foundJSON{[]eventJSON{}, missingForms(gaps.missing), gaps.others, gaps.damaged, gaps.outages}
 		for _, e := range found {
 			form.Events = append(form.Events, eventOf(e))
 		}
@@ -139,6 +139,7 @@ func searchAll(ctx context.Context, client *cli.Client, q *apiv1.SearchRequest, 
 		}
 		gaps.others = max(gaps.others, answer.GetMoreMissing())
 		gaps.damaged += answer.GetDamaged()
+		gaps.outages = withGaps(gaps.outages, answer.GetGaps())
 		q.After = answer.GetCursor()
 		if q.GetAfter() == "" || f.limit > 0 && found >= f.limit {
 			return gaps, nil
@@ -151,12 +152,17 @@ type resultGaps struct {
 	missing []*apiv1.MissingNode
 	others  uint32 // number of further missing nodes that are not listed by name
 	damaged uint32 // number of damaged events
+	outages []gapJSON
 }
 
 func noteGaps(c *cli.Invocation, l *resultGaps) {
 	for _, m := range l.missing {
-		c.Note("%s", missingText(m))
+		restored := func(g gapJSON) bool { return g.Node == m.GetName() && g.Reason == "restore" }
+		if !hasLostFiles(m) || !slices.ContainsFunc(l.outages, restored) {
+			c.Note("%s", missingText(m))
+		}
 	}
+	noteOutages(c, l.outages)
 	if l.others > 0 {
 		c.Note("%d more nodes are missing: narrow the search with --path", l.others)
 	}
@@ -193,6 +199,7 @@ type foundJSON struct {
 	Missing     []missingJSON `json:"missing"`
 	MoreMissing uint32        `json:"more_missing,omitempty"`
 	Damaged     uint32        `json:"damaged,omitempty"`
+	Gaps        []gapJSON     `json:"gaps,omitempty"`
 }
 
 type missingJSON struct {

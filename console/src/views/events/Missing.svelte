@@ -1,22 +1,42 @@
 <!-- Says that an answer is incomplete, and why. -->
 <script lang="ts">
-  import type { MissingNode } from '../../api/types';
+  import type { EventGap, MissingNode } from '../../api/types';
+  import { exact } from '../../format/time';
   import { plural } from '../../format/words';
   import { useSites } from '../../state/overview.svelte';
   import Icon from '../../ui/Icon.svelte';
 
-  let { of: answer }: { of: { missing: MissingNode[]; more_missing?: number; damaged?: number } | undefined } =
-    $props();
+  type Answer = { missing: MissingNode[]; more_missing?: number; damaged?: number; gaps?: EventGap[] };
+
+  let { of: answer }: { of: Answer | undefined } = $props();
+
+  const MAX_GAPS = 3;
+  const CAUSES: Record<string, string> = {
+    files: 'files lost',
+    restore: 'restored from a backup',
+    restart: 'restarted',
+  };
 
   const sites = useSites();
   const nodes = $derived(answer?.missing ?? []);
   const names = $derived(
     nodes.filter((node) => node.reason !== 'damaged').map((node) => `${sites.titleOf(node.name)} (${node.reason})`),
   );
-  const damaged = $derived(nodes.filter((node) => node.reason === 'damaged').map((node) => sites.titleOf(node.name)));
+  const gaps = $derived(answer?.gaps ?? []);
+  const damaged = $derived(
+    nodes
+      .filter((node) => node.reason === 'damaged' && !gaps.some((gap) => gap.node === node.name && !gap.receiver))
+      .map((node) => sites.titleOf(node.name)),
+  );
+
+  function describe(gap: EventGap): string {
+    const when = gap.from ? `from ${exact(gap.from)} to ${exact(gap.until)}` : `before ${exact(gap.until)}`;
+    const what = gap.receiver ? `${gap.path} may have missed messages` : `${sites.titleOf(gap.node)} lacks its events`;
+    return `${what} ${when} (${CAUSES[gap.reason] ?? gap.reason}).`;
+  }
 </script>
 
-{#if nodes.length || answer?.damaged}
+{#if nodes.length || gaps.length || answer?.damaged}
   <p class="row small" data-tone="unknown" role="status">
     <Icon name="offline" size={13} />
     <span>
@@ -24,6 +44,8 @@
           ? ` and ${answer.more_missing} more`
           : ''}: only events copied here earlier are included.{/if}
       {#if damaged.length}Event files are lost on {damaged.join(', ')}: events may be missing.{/if}
+      {gaps.slice(0, MAX_GAPS).map(describe).join(' ')}
+      {#if gaps.length > MAX_GAPS}{plural(gaps.length - MAX_GAPS, 'earlier gap')} not shown.{/if}
       {#if answer?.damaged}{plural(answer.damaged, 'damaged event')} left out.{/if}
     </span>
   </p>

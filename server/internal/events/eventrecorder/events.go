@@ -8,6 +8,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/store"
 	"banyan/store/eventlog"
 	"banyan/tree"
 
@@ -31,6 +32,8 @@ type Log struct {
 	Now  func() time.Time
 	dir  string // the node's data directory
 
+	store  *store.Store
+	events *Log // the event log
 	alerts *Log // the alert log, where a full disk is reported
 	// Process enriches or drops events before they are stored. If nil, they are stored unchanged.
 	Process func(of model.ContextID, happened []model.Event) []model.Event
@@ -42,6 +45,9 @@ type Log struct {
 
 	retention    atomic.Pointer[eventlog.Retention]
 	refusedSince atomic.Int64 // model.Time since when events are refused for lack of disk space; 0 if they are not
+
+	outages   atomic.Pointer[[]Outage] // of receivers, oldest first
+	discarded atomic.Int64             // model.Time up to which outages are no longer reported
 
 	spaceUnreported bool // the failure to record the disk space alert has been logged; only Run uses it
 

@@ -75,7 +75,7 @@ var EventsSchema = model.Schema{
 		variableEventsCompactedBytes: {Name: "compacted_bytes", Type: model.TypeInt64, Unit: "B", Description: "The disk space that the compacted events take."},
 		variableEventsBacklog:        {Name: "compaction_backlog", Type: model.TypeInt64, Unit: "B", Description: "The size of the full files that wait to be compacted."},
 	},
-	Functions: append(quarantineFunctions, gapsFunction, compactFunction),
+	Functions: append(quarantineFunctions, gapsFunction, discardFunction, compactFunction),
 }
 
 // ShipperFormats returns the log's setting shipper_formats.
@@ -113,6 +113,8 @@ func (c eventLogs) Call(ctx context.Context, at *tree.Context, function string, 
 		return log.compact(ctx)
 	case functionGaps:
 		return log.gaps(ctx)
+	case functionDiscard:
+		return nil, log.discardLost(ctx)
 	case FunctionQuarantine:
 		return log.quarantine(ctx)
 	case FunctionRetry:

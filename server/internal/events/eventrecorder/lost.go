@@ -7,12 +7,20 @@ import (
 	"banyan/server/internal/core/controller"
 )
 
-const functionGaps = "gaps"
+const (
+	functionGaps    = "gaps"
+	functionDiscard = "discard_lost"
+)
+
+var discardFunction = model.Function{
+	Name: functionDiscard, Right: model.RightAdminister, Local: true, Idempotent: true,
+	Description: "Stops reporting the restores and outages so far, and missing files at the beginning of the log. Those files cannot be put back afterwards.",
+}
 
 var gapsFunction = model.Function{
 	Name: functionGaps, Right: model.RightAdminister, Local: true, Idempotent: true,
-	Description: "Lists the events that other nodes deleted before they could be replicated here, and those in lost files of this node. All severities are counted, so the list may include events that would not have been replicated.",
-	Results:     []model.Field{{Name: "gaps", Type: model.TypeTable, Description: "One row for each range of event numbers."}},
+	Description: "Lists the events that other nodes deleted before they could be replicated here, those in lost files of this node, and the times that restores and stopped receivers have lost. All severities are counted, so the list may include events that would not have been replicated.",
+	Results:     []model.Field{{Name: "gaps", Type: model.TypeTable, Description: "One row for each range of event numbers or of time."}},
 }
 
 // gaps implements the function gaps.
@@ -29,6 +37,7 @@ func (e *Log) gaps(ctx context.Context) ([]model.Argument, error) {
 	for severity := model.SeverityDebug; severity <= model.SeverityCritical; severity++ {
 		table.Columns = append(table.Columns, model.Column{Name: severity.String(), Type: model.TypeInt64})
 	}
+	table.Columns = append(table.Columns, model.Column{Name: "reason", Type: model.TypeString}, model.Column{Name: "receiver", Type: model.TypeString})
 	for i := range gaps {
 		g := &gaps[i]
 		name, mount := "", ""
@@ -51,7 +60,22 @@ func (e *Log) gaps(ctx context.Context) ([]model.Argument, error) {
 				row = append(row, model.Int64(int64(n)))
 			}
 		}
-		table.Rows = append(table.Rows, row)
+		reason := "not-copied"
+		if g.InFiles {
+			reason = ReasonFiles
+		}
+		table.Rows = append(table.Rows, append(row, model.String(reason), model.String("")))
+	}
+
+	for _, o := range e.Outages() {
+		receiver := ""
+		if paths := e.tree.ByID(o.Device); len(paths) > 0 {
+			receiver = paths[0].String()
+		}
+		none := model.String("")
+		row := []model.Value{model.String(e.name), none, {}, controller.InstantOrNone(o.From), model.Instant(o.Until), none, none, model.String(e.node.String())}
+		row = append(row, make([]model.Value, len(table.Columns)-len(row)-2)...) // nobody knows how many were lost
+		table.Rows = append(table.Rows, append(row, model.String(o.Reason), model.String(receiver)))
 	}
 	return []model.Argument{{Name: "gaps", Value: model.TableValue(table)}}, nil
 }

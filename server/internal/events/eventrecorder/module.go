@@ -44,8 +44,10 @@ func New(env controller.Env, stores [model.Logs]*eventlog.Log) *Logs {
 		log := model.Log(of)
 		l.All[of] = &Log{
 			Of: log, node: env.ID, name: env.Name, Log: env.Log.Named(log.String() + "s"), Kept: opened, tree: env.Tree, Now: env.Now, dir: env.Dir,
-			anyLog: &l.Happened, Before: opened.Last(),
+			anyLog: &l.Happened, Before: opened.Last(), store: env.Store,
 		}
+		l.All[of].events = l.All[model.LogEvent]
+		l.All[of].loadOutages()
 	}
 	l.All[model.LogEvent].alerts = l.All[model.LogAlert]
 	l.systemEvents = &systemEvents{

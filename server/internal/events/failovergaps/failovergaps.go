@@ -1,7 +1,7 @@
-// Package failovergaps marks the time during a failover in which no member of a cluster was listening for
-// syslog messages, traps and flows. Their senders get no acknowledgement, so nobody can count what
-// was lost; each listening device gets a gap event with the interval instead. The package does not
-// own the devices or the event log.
+// Package failovergaps marks the times in which a node was not listening for syslog messages, traps and
+// flows: during a failover or a restart, or after a crash. Their senders get no acknowledgement, so nobody
+// can count what was lost; each listening device gets a gap event with the interval instead, and searches
+// name it. The package does not own the devices or the event log.
 package failovergaps
 
 import (
@@ -25,6 +25,10 @@ const (
 	// heartbeatEvery is how often the leader records that it is listening. A gap begins at the last
 	// heartbeat, so it may be this much longer than the outage.
 	heartbeatEvery = 5 * time.Second
+	// singleHeartbeatEvery spares the disk of a single node, whose last event also shows that it ran.
+	singleHeartbeatEvery = 10 * time.Minute
+	// stopTimeout bounds the wait for the mark of a planned stop.
+	stopTimeout = 2 * time.Second
 	// buffered is how long a message may have waited in a device before it would have been stored.
 	buffered = time.Second
 	// startTimeout is how long a gap waits for its device to start.
@@ -33,65 +37,124 @@ const (
 )
 
 // heartbeatID names the heartbeat's mark in the event log. No context has such an ID. The mark is
-// written through the same path as events, so it stops when they can no longer be stored.
+// written through the same path as events, so it stops when they can no longer be stored. It is a time,
+// followed by one more byte if the node was stopped then.
 var heartbeatID = model.ContextID{Epoch: model.Epoch{Ordinal: 1}, Number: 1}
 
 type service struct {
 	env     controller.Env
 	log     *eventrecorder.Log
-	changed atomic.Bool // contexts have changed since listening was set
-
-	listening bool
+	changed atomic.Bool // the list of listening devices may have changed
 }
 
 // Module registers the task with a node. log is the event log.
 func Module(env controller.Env, log *eventrecorder.Log) controller.Module {
 	s := &service{env: env, log: log}
 	return controller.Module{
-		Name:    "outage",
-		Observe: func([]tree.Context, []tree.Tombstone) { s.changed.Store(true) },
-		Tasks:   []controller.Task{{Name: "outage", Run: s.run}},
+		Name: "outage",
+		Observe: func(changed []tree.Context, _ []tree.Tombstone) {
+			if slices.ContainsFunc(changed, func(c tree.Context) bool { return s.isLossy(&c) }) {
+				s.changed.Store(true)
+			}
+		},
+		Tasks: []controller.Task{{Name: "outage", Run: s.run}},
 	}
 }
 
 func (s *service) run(ctx context.Context) error {
 	mark := s.log.Kept.Mark(heartbeatID)
-	marked := len(mark) == 8
-	switch {
-	case marked: // also on a single node that was recovered from a cluster
-		s.markGaps(ctx, model.Time(binary.BigEndian.Uint64(mark)))
-	case s.env.Cluster != nil && s.log.Before > 0: // the last leader wrote no heartbeat yet, or ran an older release
-		s.markGaps(ctx, s.log.Before.Time())
+	if since, reason := s.lastListened(mark); since != 0 {
+		s.markGaps(ctx, since, reason)
 	}
-	for ctx.Err() == nil {
-		if s.env.Cluster != nil && s.changed.Swap(false) {
-			s.listening = len(s.devices()) > 0
+	if ctx.Err() != nil {
+		return nil // the next start marks these gaps
+	}
+
+	var listeners []tree.Context
+	var written time.Time
+	marked := len(mark) > 0
+	for more := true; more; more = backoff.Sleep(ctx, heartbeatEvery) {
+		listeners = s.stillListening(listeners)
+		listening := len(listeners) > 0
+		due := s.env.Cluster != nil || written.IsZero() || time.Since(written) >= singleHeartbeatEvery
+		if listening == marked && !(listening && due) {
+			continue
 		}
-		if s.listening || marked {
-			mark = []byte{}
-			if s.listening {
-				mark = binary.BigEndian.AppendUint64(nil, uint64(model.TimeOf(s.env.Now())))
-			}
-			s.record(ctx, eventlog.Recording{MarkOf: heartbeatID, Mark: mark})
-			marked = s.listening
+		mark = []byte{}
+		if listening {
+			mark = s.heartbeat()
 		}
-		if s.env.Cluster == nil {
-			<-ctx.Done()
-		}
-		backoff.Sleep(ctx, heartbeatEvery)
+		s.retry(ctx, func() error { return s.putMark(ctx, mark) })
+		marked, written = listening, time.Now()
+	}
+
+	if s.env.Cluster == nil && len(s.stillListening(listeners)) > 0 {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
+		defer cancel()
+		_ = s.putMark(ctx, append(s.heartbeat(), 0)) // without it, the stop counts as a crash
 	}
 	return nil
 }
 
+// lastListened returns when the node was last known to listen, and why it ceased to. The time is 0 if
+// nothing is known.
+func (s *service) lastListened(mark []byte) (since model.Time, reason string) {
+	var lastEvent model.Time
+	if s.log.Before > 0 {
+		lastEvent = s.log.Before.Time()
+	}
+	if len(mark) >= 8 {
+		since = model.Time(binary.BigEndian.Uint64(mark))
+	}
+
+	_, restored := s.env.Store.JustRestored()
+	switch {
+	case s.env.Cluster != nil && len(mark) == 8:
+		return since, eventrecorder.ReasonFailover
+	case s.env.Cluster != nil: // the last leader wrote no heartbeat yet, or ran an older release
+		return lastEvent, eventrecorder.ReasonFailover
+	case restored:
+		return max(since, lastEvent), eventrecorder.ReasonRestore
+	case len(mark) == 8:
+		return max(since, lastEvent), eventrecorder.ReasonCrash
+	case lastEvent > since+model.Time(time.Minute): // an earlier release has run since, which writes no mark
+		return lastEvent, eventrecorder.ReasonRestart
+	}
+	return since, eventrecorder.ReasonRestart
+}
+
+func (s *service) heartbeat() []byte {
+	return binary.BigEndian.AppendUint64(nil, uint64(model.TimeOf(s.env.Now())))
+}
+
+func (s *service) putMark(ctx context.Context, mark []byte) error {
+	_, err := s.log.Append(ctx, eventlog.Recording{MarkOf: heartbeatID, Mark: mark})
+	return err
+}
+
+// stillListening brings a list of the listening devices up to date.
+func (s *service) stillListening(known []tree.Context) []tree.Context {
+	if s.changed.Swap(false) {
+		return s.devices()
+	}
+	return slices.DeleteFunc(known, func(c tree.Context) bool { return len(s.env.Tree.ByID(c.ID)) == 0 })
+}
+
+func (s *service) isLossy(c *tree.Context) bool {
+	return s.env.Kinds.Declared(c.Schema.Kind).Traits.Lossy
+}
+
 func (s *service) devices() []tree.Context {
-	return controller.OwnWhere(s.env.Tree, func(c *tree.Context) bool { return s.env.Kinds.Declared(c.Schema.Kind).Traits.Lossy })
+	return controller.OwnWhere(s.env.Tree, s.isLossy)
 }
 
 // markGaps records a gap for each enabled device as soon as it has started. No heartbeat is written
 // before that, so that after another failover the gaps still begin at since.
-func (s *service) markGaps(ctx context.Context, since model.Time) {
+func (s *service) markGaps(ctx context.Context, since model.Time, reason string) {
 	deadline := time.Now().Add(startTimeout)
-	for waiting := s.devices(); len(waiting) > 0 && backoff.Sleep(ctx, pollEvery); {
+	waiting := slices.DeleteFunc(s.devices(), func(c tree.Context) bool { return c.ID.Epoch == s.env.Store.Epoch() })
+	for len(waiting) > 0 && backoff.Sleep(ctx, pollEvery) {
+		var outages []eventrecorder.Outage
 		var gaps []model.Event
 		waiting = slices.DeleteFunc(waiting, func(c tree.Context) bool {
 			reading, exists := s.env.Tree.Read(model.Address{Path: c.Path, Name: controller.VariableStateName})
@@ -103,35 +166,47 @@ func (s *service) markGaps(ctx context.Context, since model.Time) {
 				return false
 			}
 			if exists && state != devices.StateDisabled {
-				gaps = append(gaps, s.gap(&c, since))
+				// A flows device sums records in memory for its window before it stores them.
+				until := model.TimeOf(s.env.Now())
+				from := min(since, until) - model.Time(buffered+c.SettingNamed("window").Duration())
+				outage := eventrecorder.Outage{Device: c.ID, From: from, Until: until, Reason: reason}
+				outages = append(outages, outage)
+				gaps = append(gaps, gapEvent(c.Path.Base(), &outage))
 			}
 			return true
 		})
 		if len(gaps) > 0 {
-			s.record(ctx, eventlog.Recording{Events: gaps})
+			s.retry(ctx, func() error { return s.log.RecordOutages(ctx, outages, gaps) })
 		}
 	}
 }
 
-func (s *service) gap(c *tree.Context, since model.Time) model.Event {
-	// A flows device sums records in memory for its window before it stores them.
-	until := model.TimeOf(s.env.Now())
-	from := min(since, until) - model.Time(buffered+c.SettingNamed("window").Duration())
+var causes = map[string]string{
+	eventrecorder.ReasonFailover: "the cluster's leader changed or restarted", eventrecorder.ReasonRestart: "the node was stopped",
+	eventrecorder.ReasonCrash: "the node crashed or lost power", eventrecorder.ReasonRestore: "the node was restored from a backup",
+}
+
+// gapEvent describes an outage of a device. That of a planned restart is no warning.
+func gapEvent(device string, o *eventrecorder.Outage) model.Event {
+	severity := model.SeverityWarning
+	if o.Reason == eventrecorder.ReasonRestart {
+		severity = model.SeverityInfo
+	}
 	return model.Event{
-		Time: until, Context: c.ID, Name: "gap", Severity: model.SeverityWarning, Source: c.Path.Base(),
-		Message: fmt.Sprintf("messages sent to %s between %s and %s may be lost: the cluster's leader changed or restarted",
-			c.Path.Base(), from.Std().Format(time.RFC3339), until.Std().Add(time.Second).Format(time.RFC3339)),
+		Time: o.Until, Context: o.Device, Name: "gap", Severity: severity, Source: device,
+		Message: fmt.Sprintf("messages sent to %s between %s and %s may be lost: %s",
+			device, o.From.Std().Format(time.RFC3339), o.Until.Std().Add(time.Second).Format(time.RFC3339), causes[o.Reason]),
 		Fields: []model.Argument{
-			{Name: "reason", Value: model.String("failover")}, {Name: "from", Value: model.Instant(from)}, {Name: "until", Value: model.Instant(until)},
+			{Name: "reason", Value: model.String(o.Reason)}, {Name: "from", Value: model.Instant(o.From)}, {Name: "until", Value: model.Instant(o.Until)},
 		},
 	}
 }
 
-// record tries until it succeeds or ctx ends. Processors cannot drop a gap, and it may use the
+// retry tries a write until it succeeds or ctx ends. Processors cannot drop a gap, and it may use the
 // disk's reserve.
-func (s *service) record(ctx context.Context, r eventlog.Recording) {
+func (s *service) retry(ctx context.Context, write func() error) {
 	for failures := 1; ; failures++ {
-		_, err := s.log.Append(ctx, r)
+		err := write()
 		if err == nil || !(backoff.Policy{First: time.Second, Max: time.Minute}).Wait(ctx, failures) {
 			return
 		}

@@ -71,6 +71,7 @@ type countAnswer struct {
 	Responses
 	Missing []MissingNode
 	More    uint32 // number of further missing nodes that are not listed by name
+	Gaps    []Gap
 }
 
 // Run counts, and returns by the timeout. This node counts its own events while the mounted nodes
@@ -108,6 +109,7 @@ func (c *Census) Run(ctx context.Context, timeout time.Duration) countAnswer {
 	missingCtx, cancel := context.WithTimeout(ctx, max(timeout-reserve/6-time.Since(began), reserve/6))
 	defer cancel()
 	a.Missing, a.More = c.Missing(missingCtx, &a.Responses, nil)
+	a.Gaps = c.gaps(mounts, a.Missing, model.EventPlace{})
 	return a
 }
 

@@ -48,6 +48,7 @@ func (m *Mount) count(ctx context.Context, c *Census) (p CountedPart) {
 	m.Outcome = SearchAnswered
 	m.Nodes = toSearchedNodes(answer.GetNodes())
 	m.More = answer.GetMoreMissing()
+	m.noteOutages(answer.GetGaps())
 	return p
 }
 

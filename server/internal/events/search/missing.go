@@ -10,18 +10,20 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/linkv1"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/tree"
 )
 
 // SearchAnswered is the outcome of a node that answered in full.
 const SearchAnswered = linkv1.SearchOutcome_SEARCH_OUTCOME_ANSWERED
 
-// searchDamaged is the outcome of a node that answered, but has lost event files.
+// searchDamaged is the outcome of a node that answered, but has lost event files or was restored.
 const searchDamaged = linkv1.SearchOutcome_SEARCH_OUTCOME_DAMAGED
 
-// withLosses corrects the outcome of a search of this node's log, if lost files may have matched.
+// withLosses corrects the outcome of a search of this node's log, if lost events may have matched.
 func (s *Query) withLosses(here linkv1.SearchOutcome) linkv1.SearchOutcome {
-	if here == SearchAnswered && s.Log.Kept.Incomplete(&s.Search) {
+	ofWholeLog := func(o eventrecorder.Outage) bool { return o.Device.IsZero() }
+	if here == SearchAnswered && slices.ContainsFunc(s.ownOutages(), ofWholeLog) {
 		return searchDamaged
 	}
 	return here

@@ -14,6 +14,7 @@ import (
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/subjects"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/tree"
 )
 
@@ -37,6 +38,7 @@ type Mount struct {
 	foreign  bool                             // the peer is a tenant's probe, and must not learn the terms
 	widened  bool                             // terms were withheld, so its answers match more than was asked for
 	onlyName string                           // if set, only events of this name are requested
+	outages  []eventrecorder.Outage           // as the peer has reported them
 
 	Outcome linkv1.SearchOutcome                  // how the peer answered
 	Nodes   map[model.NodeID]linkv1.SearchOutcome // how the nodes behind it answered, according to the peer
@@ -82,6 +84,7 @@ func (m *Mount) Ask(ctx context.Context, after model.EventPlace, limit int) (a b
 	}
 	a.nodes = toSearchedNodes(answer.GetNodes())
 	a.more = answer.GetMoreMissing()
+	m.noteOutages(answer.GetGaps())
 	return a
 }
 

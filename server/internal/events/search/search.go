@@ -82,6 +82,7 @@ type searchAnswer struct {
 	Responses
 	Missing []MissingNode
 	More    uint32 // number of further missing nodes that are not listed by name
+	Gaps    []Gap
 	Damaged int
 }
 
@@ -114,6 +115,7 @@ func (s *Query) Run(ctx context.Context, timeout time.Duration) searchAnswer {
 	missingCtx, cancel := context.WithTimeout(ctx, max(timeout*19/20-time.Since(began), timeout/20))
 	defer cancel()
 	a.Missing, a.More = s.Missing(missingCtx, &a.Responses, a.Events)
+	a.Gaps = s.gaps(mounts, a.Missing, a.Through)
 	return a
 }
 

@@ -35,6 +35,7 @@ func (x *eventExports) Count(ctx context.Context, link string, q *linkv1.CountRe
 	answer.Cut = counted.Cut
 	answer.Nodes = e.searchedNodes(s.Node.ID, &counted.Responses, counted.Missing)
 	answer.MoreMissing, answer.ExactTerms = counted.More, true
+	answer.Gaps = search.LinkGaps(counted.Gaps)
 	shown, _ := e.Owners.Now()
 	for of, from := range counted.Sources {
 		if shown[of.Origin] {

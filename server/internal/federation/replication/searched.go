@@ -37,7 +37,7 @@ func (x *eventExports) Search(ctx context.Context, link string, q *linkv1.Search
 	found := s.Run(ctx, timeoutOf(q))
 	return &linkv1.SearchResponse{
 		Found: proto.FromFound(found.Events), Through: proto.FromEventPlace(found.Through), Nodes: e.searchedNodes(s.Node.ID, &found.Responses, found.Missing),
-		MoreMissing: found.More, ExactTerms: true,
+		MoreMissing: found.More, ExactTerms: true, Gaps: search.LinkGaps(found.Gaps),
 	}, nil
 }
 

@@ -55,6 +55,7 @@ func (r *run) occurrences(ctx context.Context) ([]*occurrence, error) {
 			return nil, err
 		}
 		r.addMissing(page.GetMissing()...)
+		r.addEventGaps(page.GetGaps())
 		moreMissing = max(moreMissing, int64(page.GetMoreMissing()))
 		damaged = damaged + int64(page.GetDamaged())
 		for _, e := range page.GetEvents() {

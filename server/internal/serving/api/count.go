@@ -35,6 +35,7 @@ func (a *API) Count(ctx context.Context, q *apiv1.CountRequest) (*apiv1.CountRes
 	counted := c.Run(ctx, timeout)
 	out := c.Summary(&counted.Tally, filter, limit)
 	out.MoreMissing, out.Damaged = counted.More, uint32(len(c.Damaged))
+	out.Gaps = search.GapMessages(counted.Gaps)
 	for i := range counted.Missing {
 		out.Missing = append(out.Missing, counted.Missing[i].Message())
 	}

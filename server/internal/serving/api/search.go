@@ -27,6 +27,7 @@ func (a *API) Search(ctx context.Context, q *apiv1.SearchRequest) (*apiv1.Search
 	}
 	found := s.Run(ctx, timeout)
 	out := &apiv1.SearchResponse{Events: eventMessages(filter, found.Events), MoreMissing: found.More, Damaged: uint32(found.Damaged)}
+	out.Gaps = search.GapMessages(found.Gaps)
 	for i, e := range found.Events {
 		if e.Key == 0 {
 			out.Events[i].Key = ""

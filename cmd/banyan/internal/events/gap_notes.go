@@ -1,0 +1,55 @@
+package events
+
+import (
+	"cmp"
+	"slices"
+
+	"banyan/cmd/banyan/internal/cli"
+	"banyan/proto/apiv1"
+)
+
+// maxNotedGaps is how many gaps are listed below a table.
+const maxNotedGaps = 5
+
+// gapJSON is a time from which events are missing, or may be.
+type gapJSON struct {
+	Node     string `json:"node"`
+	Path     string `json:"path"`
+	Receiver bool   `json:"receiver,omitempty"`
+	From     string `json:"from,omitempty"`
+	Until    string `json:"until"`
+	Reason   string `json:"reason"`
+}
+
+// withGaps adds those of an answer that a list lacks.
+func withGaps(list []gapJSON, more []*apiv1.EventGap) []gapJSON {
+	for _, g := range more {
+		if form := (gapJSON{g.GetNode(), g.GetPath(), g.GetReceiver(), g.GetFrom(), g.GetUntil(), g.GetReason()}); !slices.Contains(list, form) {
+			list = append(list, form)
+		}
+	}
+	return list
+}
+
+var gapCauses = map[string]string{
+	"files": "its event files are missing or damaged", "restore": "it was restored from a backup", "restart": "it was stopped",
+	"crash": "it crashed or lost power", "failover": "its leader changed",
+}
+
+func noteOutages(c *cli.Invocation, gaps []gapJSON) {
+	for _, g := range gaps[:min(len(gaps), maxNotedGaps)] {
+		when := "before " + cli.WholeSeconds(g.Until)
+		if g.From != "" {
+			when = "from " + cli.WholeSeconds(g.From) + " to " + cli.WholeSeconds(g.Until)
+		}
+		cause := cmp.Or(gapCauses[g.Reason], g.Reason)
+		if g.Receiver {
+			c.Note("%s may have missed what was sent to %s %s: %s.", g.Node, g.Path, when, cause)
+		} else {
+			c.Note("%s has lost its events %s: %s.", g.Node, when, cause)
+		}
+	}
+	if len(gaps) > maxNotedGaps {
+		c.Note("There are %d more gaps: --json lists them.", len(gaps)-maxNotedGaps)
+	}
+}
