@@ -44,6 +44,9 @@ func (a *Archive) cleanUpSegments(ctx context.Context, within time.Duration) err
 			isWasteful := g.Live*4 < g.Total*3 || !damaged[g.ID].IsZero()
 			hasJustFailed := time.Since(a.segments.failed[g.ID]) < 24*time.Hour
 			if !isWasteful && !g.Scrub || hasJustFailed {
+				if g.Partial && g.Level == disk.LevelRollups { // its samples may have returned
+					err = a.reclaim(ctx, g)
+				}
 				continue
 			}
 			if unfinished = time.Since(began) > within; unfinished {
@@ -63,7 +66,7 @@ func (a *Archive) cleanUpSegments(ctx context.Context, within time.Duration) err
 	})
 }
 
-// reclaim merges back the samples that were withheld while a segment was damaged.
+// reclaim merges back the samples or rollups that were withheld while a segment was damaged.
 func (a *Archive) reclaim(ctx context.Context, g *disk.Segment) error {
 	var series []int64
 	err := a.withReader(ctx, func(db *disk.DB) (err error) {

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"encoding/gob"
 	"errors"
@@ -35,10 +36,11 @@ type exchange struct {
 	ended   <-chan struct{}
 	work    sync.WaitGroup
 
-	sweeping sync.Mutex // allows one sweep at a time, and guards sweep and sweptKey
+	sweeping sync.Mutex // allows one sweep at a time, and guards sweep, sweptKey and repaired
 	sweep    *ship.Sweep
-	sweptKey string   // of the member that sweep is from
-	seen     sync.Map // a status for each member, by key
+	sweptKey string    // of the member that sweep is from
+	repaired time.Time // when the last repair began
+	seen     sync.Map  // a status for each member, by key
 }
 
 // reply answers a ship.Want: with one offer, or with pages until the last.
@@ -217,6 +219,7 @@ func (x *exchange) pullOffers(ctx context.Context, key string, s *stream) error 
 				}
 			})
 		}
+		x.repairFrom(ctx, key, &r)
 		if r.Offer.More {
 			x.throttle(ctx, began)
 		} else if !backoff.Sleep(ctx, pullInterval) {
@@ -234,30 +237,38 @@ func (x *exchange) pullPages(ctx context.Context, key string, offer *ship.Offer)
 	if x.sweep == nil {
 		return nil
 	}
+	err := x.fetch(ctx, key, x.sweep, func(*ship.Page) {})
+	if err == nil {
+		x.log.Info("history was copied from another member")
+	}
+	if err == nil || errors.As(err, new(refusal)) { // the member may no longer have what it offered
+		x.sweep = nil
+	}
+	return err
+}
+
+// fetch runs a sweep from a member, and passes on each page that it has stored.
+func (x *exchange) fetch(ctx context.Context, key string, sweep *ship.Sweep, stored func(*ship.Page)) error {
 	s, err := x.dial(ctx, key)
 	if err != nil {
 		return err
 	}
 	defer s.close()
-	if err := s.send(&ship.Want{Sweep: x.sweep}); err != nil {
+	if err := s.send(&ship.Want{Sweep: sweep}); err != nil {
 		return err
 	}
 
 	for {
 		r, err := s.reply(pageTimeout)
 		if err != nil || r.Page == nil {
-			if errors.As(err, new(refusal)) {
-				x.sweep = nil // the member may no longer have what it offered
-			}
-			return err
+			return cmp.Or(err, error(refusal("the member has sent no page")))
 		}
 		began := time.Now()
-		if err := x.replica.AcceptPage(ctx, key, x.sweep, r.Page); err != nil {
+		if err := x.replica.AcceptPage(ctx, key, sweep, r.Page); err != nil {
 			return err
 		}
+		stored(r.Page)
 		if r.Page.Last {
-			x.sweep = nil
-			x.log.Info("history was copied from another member")
 			return nil
 		}
 		x.throttle(ctx, began)

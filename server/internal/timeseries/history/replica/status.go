@@ -92,7 +92,7 @@ func (m *Member) Damage() (found []doctor.Finding) {
 		return nil
 	}
 
-	const remedy = "check its disk; then stop it and move its history.db* away, so that it copies all from the others"
+	const remedy = "check its disk; if it does not repair them from the others, stop it and move its history.db* away"
 	for _, other := range x.peers.Others() {
 		if seen, known := x.seen.Load(other.Key); known && seen.(status).damage != "" {
 			found = append(found, doctor.Found("history", doctor.Warning, remedy, "if member %s becomes the leader, %s", other.Name, seen.(status).damage))

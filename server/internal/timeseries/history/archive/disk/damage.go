@@ -14,6 +14,9 @@ import (
 const (
 	withheld  = -1 // disabled until Reclaim merges them
 	abandoned = -2 // disabled for good: they may hold deleted samples, or are rollups
+	// outdated accompanies abandoned for rollups from which nothing was deleted, so that Reclaim may use
+	// them. Earlier releases know only abandoned.
+	outdated = -3
 )
 
 // withhold is called before a series changes in [from, until). It stores mark for the series in
@@ -35,7 +38,7 @@ func (tx *Tx) withhold(ctx context.Context, s *Series, level int, from, until, m
 		if errors.Is(err, codec.ErrDamaged) {
 			tx.DB.touch(s.ID, 0)
 			tx.DB.changeOf(g.ID).scrub = true // so that it is checked again once it is restored
-			err = tx.supersede(ctx, g, s.ID, mark)
+			err = tx.disable(ctx, g, s.ID, mark)
 		}
 		if err != nil {
 			return err
@@ -44,26 +47,51 @@ func (tx *Tx) withhold(ctx context.Context, s *Series, level int, from, until, m
 	return nil
 }
 
+// disable stores a marker. Once blocks are abandoned for a deletion, they never become merely outdated.
+func (tx *Tx) disable(ctx context.Context, g *Segment, series, mark int64) (err error) {
+	switch mark {
+	case abandoned:
+		_, err = tx.ExecContext(ctx, "DELETE FROM superseded WHERE segment = ? AND series = ? AND first = ?", g.ID, series, outdated)
+	case outdated:
+		const insert = `INSERT INTO superseded (segment, series, first) SELECT ?1, ?2, ?3
+			WHERE NOT EXISTS (SELECT 1 FROM superseded WHERE segment = ?1 AND series = ?2 AND first < 0)`
+		_, err = tx.ExecContext(ctx, insert, g.ID, series, outdated)
+		mark = abandoned
+	}
+	if err != nil {
+		return err
+	}
+	return tx.supersede(ctx, g, series, mark)
+}
+
 // Withheld returns the series whose blocks in a segment wait for Reclaim.
 func (d *DB) Withheld(ctx context.Context, g *Segment) (series []int64, err error) {
 	const query = `SELECT series FROM superseded WHERE segment = ?1 AND first = ?2
 		AND series NOT IN (SELECT series FROM superseded WHERE segment = ?1 AND first = ?3)`
+	waiting, excluded := withheld, abandoned
+	if g.Level == LevelRollups {
+		waiting, excluded = abandoned, withheld
+	}
 	var id int64
-	err = EachRow(ctx, d.SQL, query, []any{g.ID, withheld, abandoned}, []any{&id}, func() error {
+	err = EachRow(ctx, d.SQL, query, []any{g.ID, waiting, excluded}, []any{&id}, func() error {
 		series = append(series, id)
 		return nil
 	})
 	return series, err
 }
 
-// Reclaim merges the withheld samples of a series into the table, if their segment can be read again.
+// Reclaim merges the withheld samples or rollups of a series into the table, if their segment can be read again.
 func (tx *Tx) Reclaim(ctx context.Context, g *Segment, series int64) error {
 	s, err := tx.DB.SeriesByID(ctx, series)
 	key, damageErr := s.Key()
 	if err != nil || damageErr != nil {
 		return err
 	}
-	blocks, points, err := tx.DB.withheldSamples(ctx, g, &s, key)
+	if g.Level == LevelRollups {
+		clear(tx.DB.cache)
+		return tx.reclaimRollups(ctx, g, &s, key.Type)
+	}
+	blocks, points, err := s.samples(key.Type).withheldRows(ctx, tx.DB, g, &s)
 	if errors.Is(err, codec.ErrDamaged) {
 		return nil
 	} else if err != nil {
@@ -82,22 +110,22 @@ func (tx *Tx) Reclaim(ctx context.Context, g *Segment, series int64) error {
 	return tx.Revise(ctx, key, points[0].Time, points[len(points)-1].Time+1, false)
 }
 
-// withheldSamples returns the blocks of a series in a segment that are neither superseded nor
-// expired, and their points.
-func (d *DB) withheldSamples(ctx context.Context, g *Segment, s *Series, key Key) (blocks []block, points []Point, err error) {
+// withheldRows returns the blocks of a series in a segment that are neither superseded nor
+// expired, and their rows.
+func (l level[T]) withheldRows(ctx context.Context, d *DB, g *Segment, s *Series) (blocks []block, rows []T, err error) {
 	var found []segment.Block
 	if found, err = d.files.Lookup(nil, g.ID, s.ID); err == nil {
 		found, _, err = d.withoutSuperseded(ctx, g, s.ID, found)
 	}
 	for i := 0; i < len(found) && err == nil; i++ {
-		if b := (block{Block: found[i], seg: g}); b.Last > s.cut {
-			var more []Point
-			more, err = s.samples(key.Type).segmentRows(d, &b)
+		if b := (block{Block: found[i], seg: g}); b.Last > s.cutOf(l.number) {
+			var more []T
+			more, err = l.segmentRows(d, &b)
 			blocks = append(blocks, b)
-			points = append(points, more...)
+			rows = append(rows, more...)
 		}
 	}
-	return blocks, points, err
+	return blocks, rows, err
 }
 
 // lostFrom returns the time of the first lost block of a series on a level within a range, or

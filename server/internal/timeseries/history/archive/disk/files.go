@@ -59,6 +59,13 @@ func (d *DB) Damaged() map[segment.ID]time.Time {
 	return maps.Clone(d.files.damaged)
 }
 
+// ForgetDamage takes a segment that has been replaced out of Damaged.
+func (d *DB) ForgetDamage(id segment.ID) {
+	d.files.mu.Lock()
+	defer d.files.mu.Unlock()
+	delete(d.files.damaged, id)
+}
+
 // SegmentBytes returns the size of all segments. It is safe for concurrent use.
 func (d *DB) SegmentBytes() int64 { return d.files.bytes.Load() }
 

@@ -233,12 +233,17 @@ func (l level[T]) take(ctx context.Context, tx *Tx, s *Series, at int64, adding 
 // theirs. change may add rows within the range. If a block is damaged, replace only deletes that
 // block and returns the error.
 func (l level[T]) replace(ctx context.Context, tx *Tx, s *Series, from, through int64, change func([]T) []T) error {
-	return l.rebuild(ctx, tx, s, from, through, false, change)
+	return l.rebuild(ctx, tx, s, from, through, abandoned, false, change)
 }
 
-// rebuild implements replace. Unless always is set, unchanged rows stay in their segments.
-func (l level[T]) rebuild(ctx context.Context, tx *Tx, s *Series, from, through int64, always bool, change func([]T) []T) error {
-	if err := tx.withhold(ctx, s, l.number, from, through+1, abandoned); err != nil {
+// update is replace for rollups from which nothing is deleted.
+func (l level[T]) update(ctx context.Context, tx *Tx, s *Series, from, through int64, change func([]T) []T) error {
+	return l.rebuild(ctx, tx, s, from, through, outdated, false, change)
+}
+
+// rebuild implements replace, with the marker for damaged segments. Unless always is set, unchanged rows stay in their segments.
+func (l level[T]) rebuild(ctx context.Context, tx *Tx, s *Series, from, through, mark int64, always bool, change func([]T) []T) error {
+	if err := tx.withhold(ctx, s, l.number, from, through+1, mark); err != nil {
 		return err
 	}
 

@@ -19,6 +19,9 @@ type Rewrite struct {
 	// Evicted says that the data of all series is evicted up to the end of the inputs, so damage does
 	// not matter. Otherwise a damaged segment is kept, because the file may be restored.
 	Evicted bool
+	// Supplied, if not nil, reports whether a series has a copy elsewhere of the blocks that cannot be read.
+	// Damaged inputs are then rewritten too.
+	Supplied func(Key) bool
 
 	db         *DB
 	series     []rewrittenSeries
@@ -81,6 +84,7 @@ func (r *Rewrite) Load(ctx context.Context, d *DB) error {
 // blocksOf appends the live blocks that a series has in the inputs to a list, in order. lacking
 // reports that some of its blocks are damaged, withheld or abandoned.
 func (r *Rewrite) blocksOf(s *Series, to []block) (_ []block, lacking bool, err error) {
+	tolerant := r.Evicted || r.Supplied != nil
 	var found []segment.Block
 	for _, g := range r.Inputs {
 		cut := s.cutOf(g.Level)
@@ -90,12 +94,12 @@ func (r *Rewrite) blocksOf(s *Series, to []block) (_ []block, lacking bool, err 
 		}
 
 		found, err = r.db.files.Lookup(found[:0], g.ID, s.ID)
-		if err != nil && !(r.Evicted && errors.Is(err, codec.ErrDamaged)) {
+		if err != nil && !(tolerant && errors.Is(err, codec.ErrDamaged)) {
 			return nil, false, err
 		}
 		isWithheld := r.superseded[supersededBlock{g.ID, s.ID, withheld}]
 		isAbandoned := r.superseded[supersededBlock{g.ID, s.ID, abandoned}]
-		if isWithheld && !isAbandoned && !r.Evicted {
+		if isWithheld && !isAbandoned && !tolerant {
 			return nil, false, codec.ErrDamaged
 		}
 		lacking = lacking || err != nil
@@ -109,7 +113,19 @@ func (r *Rewrite) blocksOf(s *Series, to []block) (_ []block, lacking bool, err 
 		}
 	}
 	slices.SortFunc(to, func(a, b block) int { return cmp.Compare(a.First, b.First) })
+	if lacking && r.Supplied != nil {
+		key, damageErr := s.Key()
+		lacking = damageErr != nil || !r.Supplied(key)
+	}
 	return to, lacking, nil
+}
+
+// SeriesIDs returns the series that Load has found.
+func (r *Rewrite) SeriesIDs() (ids []int64) {
+	for i := range r.series {
+		ids = append(ids, r.series[i].ID)
+	}
+	return ids
 }
 
 // EachOldBlock visits each series that may have blocks in the inputs, with the time up to which it

@@ -153,7 +153,7 @@ func (tx *Tx) appendRollups(ctx context.Context, s *Series, buckets []Bucket) er
 	}
 
 	var tail []Bucket
-	err = rollups.replace(ctx, tx, s, from, codec.EndOfTime, func(old []Bucket) []Bucket {
+	err = rollups.update(ctx, tx, s, from, codec.EndOfTime, func(old []Bucket) []Bucket {
 		// Stored rollups after s.rolled were made by an older release, and are replaced.
 		all := append(rollup.Fold(old[:codec.FirstFrom(old, s.rolled+1)], buckets[0], Hour), buckets[1:]...)
 		if merging {
@@ -215,6 +215,9 @@ func (tx *Tx) updateRollupSpan(ctx context.Context, s Series, t model.Type, l ro
 			before = rollup.Fold(before, codec.BucketOf(p, t), l.Step)
 		}
 	})
+	if err == nil && lost { // so that these periods are computed again when their samples return
+		err = tx.withhold(ctx, &s, LevelSamples, l.from, l.Until, withheld)
+	}
 	if err != nil {
 		return err
 	}
@@ -222,7 +225,7 @@ func (tx *Tx) updateRollupSpan(ctx context.Context, s Series, t model.Type, l ro
 	for _, p := range toRemove {
 		before = rollup.Fold(before, codec.BucketOf(p, t), l.Step)
 	}
-	return l.replace(ctx, tx, &s, l.from, l.Until-1, func(rows []Bucket) []Bucket {
+	return l.update(ctx, tx, &s, l.from, l.Until-1, func(rows []Bucket) []Bucket {
 		for start := l.from; start < l.Until; start += l.Step {
 			end := start + l.Step
 			late := between(added, start, end)

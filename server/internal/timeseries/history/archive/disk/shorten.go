@@ -118,7 +118,7 @@ func (tx *Tx) Thin(ctx context.Context, s Series, ended, through int64) error {
 	clear(tx.DB.cache)
 	expired := s.Expired
 	var rest []Point
-	err := s.samples(model.TypeString).rebuild(ctx, tx, &s, 0, through, true, func(points []Point) []Point {
+	err := s.samples(model.TypeString).rebuild(ctx, tx, &s, 0, through, abandoned, true, func(points []Point) []Point {
 		old := points[:codec.FirstFrom(points, through+1)]
 		rest = points[len(old):]
 		old = slices.CompactFunc(old, func(a, b Point) bool { return a.Code == b.Code && a.Text == b.Text })
