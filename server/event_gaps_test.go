@@ -76,6 +76,10 @@ func TestRestoreIsAGapInBothLogs(t *testing.T) {
 			if all, _ := n.gapsIn(administrator, log, "", restored.Restore.Time+1); len(all) > 0 {
 				t.Errorf("the time after the restore has the gaps %v", all)
 			}
+			read, err := n.api.Read(auth.WithCaller(t.Context(), auth.Caller{Principal: administrator}), &apiv1.ReadRequest{Log: log, Newest: true})
+			if err != nil || len(read.GetGaps()) != 1 {
+				t.Errorf("a read names the gaps %v: %v", read.GetGaps(), err)
+			}
 			if rows := n.call(path, "gaps")["gaps"].Table().Rows; len(rows) != 1 {
 				t.Errorf("the list of gaps is %v", rows)
 			}

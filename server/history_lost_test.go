@@ -79,6 +79,10 @@ func TestLostHistoryIsAGap(t *testing.T) {
 	if len(points) < 3 || points[0].Code != archive.GapLost || points[1].Time != before.UnixMilli() || !points[1].Good() {
 		t.Errorf("after an import: %v", points)
 	}
+
+	importMinutes(t, n.Node, "/devices/old:setpoint", 1, before.Add(-90*time.Minute))
+	restart(true)
+	expect("the time of a lost import", "count_over_time(setpoint[1h] offset 1h)", "/devices/new", "/devices/old")
 }
 
 func TestHistoryThatIsPutBackIsNotLost(t *testing.T) {

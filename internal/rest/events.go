@@ -74,9 +74,10 @@ type eventsQuery struct {
 
 // EventPage is a page of a log.
 type EventPage struct {
-	Events  []Event `json:"events" nullable:"false" doc:"In the order that was asked for."`
-	Cursor  string  `json:"cursor,omitempty" doc:"There may be more events, even if this page is not full: pass this as the parameter after."`
-	Damaged int64   `json:"damaged,omitempty" doc:"The number of events omitted because they are corrupt on disk or in lost files."`
+	Events  []Event    `json:"events" nullable:"false" doc:"In the order that was asked for."`
+	Cursor  string     `json:"cursor,omitempty" doc:"There may be more events, even if this page is not full: pass this as the parameter after."`
+	Damaged int64      `json:"damaged,omitempty" doc:"The number of events omitted because they are corrupt on disk or in lost files."`
+	Gaps    []EventGap `json:"gaps,omitempty" nullable:"false" doc:"The times from which events of this node are missing, or may be: the newest 100."`
 }
 
 type eventsAnswer struct{ Body EventPage }
@@ -99,7 +100,7 @@ func (h *Handler) addEvents() {
 		if err != nil {
 			return nil, err
 		}
-		out := EventPage{Events: []Event{}, Cursor: page.GetCursor(), Damaged: int64(page.GetDamaged())}
+		out := EventPage{Events: []Event{}, Cursor: page.GetCursor(), Damaged: int64(page.GetDamaged()), Gaps: eventGapsOf(page.GetGaps())}
 		for _, e := range page.GetEvents() {
 			out.Events = append(out.Events, eventOf(e))
 		}

@@ -5541,6 +5541,7 @@ type ReadResponse struct {
 	Events        []*Event               `protobuf:"bytes,1,rep,name=events,proto3" json:"events,omitempty"`
 	Cursor        string                 `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`    // for the next page, even if this one is not full; empty at the end
 	Damaged       uint32                 `protobuf:"varint,3,opt,name=damaged,proto3" json:"damaged,omitempty"` // events omitted because they are corrupt on disk or in lost files
+	Gaps          []*EventGap            `protobuf:"bytes,4,rep,name=gaps,proto3" json:"gaps,omitempty"`        // as in SearchResponse, but only of this node
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5594,6 +5595,13 @@ func (x *ReadResponse) GetDamaged() uint32 {
 		return x.Damaged
 	}
 	return 0
+}
+
+func (x *ReadResponse) GetGaps() []*EventGap {
+	if x != nil {
+		return x.Gaps
+	}
+	return nil
 }
 
 type SearchRequest struct {
@@ -5796,7 +5804,7 @@ type EventGap struct {
 	Receiver      bool                   `protobuf:"varint,3,opt,name=receiver,proto3" json:"receiver,omitempty"` // only what was sent to the device at path is concerned
 	From          string                 `protobuf:"bytes,4,opt,name=from,proto3" json:"from,omitempty"`          // RFC 3339; empty for the beginning of the log
 	Until         string                 `protobuf:"bytes,5,opt,name=until,proto3" json:"until,omitempty"`
-	Reason        string                 `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"` // files, restore, restart, crash or failover
+	Reason        string                 `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"` // files, restore, restart, crash, failover, or clock if events of that time may be misdated
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6947,11 +6955,12 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\x06newest\x18\x04 \x01(\bR\x06newest\x12\x14\n" +
 	"\x05limit\x18\x05 \x01(\rR\x05limit\x12\x14\n" +
 	"\x05after\x18\x06 \x01(\tR\x05after\x12\x10\n" +
-	"\x03log\x18\a \x01(\tR\x03log\"n\n" +
+	"\x03log\x18\a \x01(\tR\x03log\"\x9b\x01\n" +
 	"\fReadResponse\x12,\n" +
 	"\x06events\x18\x01 \x03(\v2\x14.banyan.api.v1.EventR\x06events\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\tR\x06cursor\x12\x18\n" +
-	"\adamaged\x18\x03 \x01(\rR\adamaged\"\xf3\x01\n" +
+	"\adamaged\x18\x03 \x01(\rR\adamaged\x12+\n" +
+	"\x04gaps\x18\x04 \x03(\v2\x17.banyan.api.v1.EventGapR\x04gaps\"\xf3\x01\n" +
 	"\rSearchRequest\x122\n" +
 	"\x06filter\x18\x01 \x01(\v2\x1a.banyan.api.v1.EventFilterR\x06filter\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\tR\x04from\x12\x14\n" +
@@ -7239,71 +7248,72 @@ var file_banyan_api_v1_api_proto_depIdxs = []int32{
 	64,  // 69: banyan.api.v1.AppendRequest.events:type_name -> banyan.api.v1.Event
 	68,  // 70: banyan.api.v1.ReadRequest.filter:type_name -> banyan.api.v1.EventFilter
 	64,  // 71: banyan.api.v1.ReadResponse.events:type_name -> banyan.api.v1.Event
-	68,  // 72: banyan.api.v1.SearchRequest.filter:type_name -> banyan.api.v1.EventFilter
-	64,  // 73: banyan.api.v1.SearchResponse.events:type_name -> banyan.api.v1.Event
-	78,  // 74: banyan.api.v1.SearchResponse.missing:type_name -> banyan.api.v1.MissingNode
-	73,  // 75: banyan.api.v1.SearchResponse.gaps:type_name -> banyan.api.v1.EventGap
-	68,  // 76: banyan.api.v1.CountRequest.filter:type_name -> banyan.api.v1.EventFilter
-	76,  // 77: banyan.api.v1.CountResponse.counts:type_name -> banyan.api.v1.EventCount
-	78,  // 78: banyan.api.v1.CountResponse.missing:type_name -> banyan.api.v1.MissingNode
-	73,  // 79: banyan.api.v1.CountResponse.gaps:type_name -> banyan.api.v1.EventGap
-	77,  // 80: banyan.api.v1.EventCount.sizes:type_name -> banyan.api.v1.Sizes
-	68,  // 81: banyan.api.v1.TailRequest.filter:type_name -> banyan.api.v1.EventFilter
-	64,  // 82: banyan.api.v1.TailResponse.events:type_name -> banyan.api.v1.Event
-	97,  // 83: banyan.api.v1.CallRequest.ArgumentsEntry.value:type_name -> google.protobuf.Value
-	97,  // 84: banyan.api.v1.CreateRequest.SettingsEntry.value:type_name -> google.protobuf.Value
-	97,  // 85: banyan.api.v1.CreateEdit.SettingsEntry.value:type_name -> google.protobuf.Value
-	97,  // 86: banyan.api.v1.ChangeEdit.SettingsEntry.value:type_name -> google.protobuf.Value
-	97,  // 87: banyan.api.v1.ExportContext.SettingsEntry.value:type_name -> google.protobuf.Value
-	1,   // 88: banyan.api.v1.TreeService.Get:input_type -> banyan.api.v1.GetRequest
-	2,   // 89: banyan.api.v1.TreeService.Describe:input_type -> banyan.api.v1.DescribeRequest
-	12,  // 90: banyan.api.v1.TreeService.List:input_type -> banyan.api.v1.ListRequest
-	19,  // 91: banyan.api.v1.TreeService.Set:input_type -> banyan.api.v1.SetRequest
-	21,  // 92: banyan.api.v1.TreeService.Call:input_type -> banyan.api.v1.CallRequest
-	24,  // 93: banyan.api.v1.TreeService.Create:input_type -> banyan.api.v1.CreateRequest
-	26,  // 94: banyan.api.v1.TreeService.Remove:input_type -> banyan.api.v1.RemoveRequest
-	28,  // 95: banyan.api.v1.TreeService.Apply:input_type -> banyan.api.v1.ApplyRequest
-	34,  // 96: banyan.api.v1.TreeService.Requests:input_type -> banyan.api.v1.RequestsRequest
-	36,  // 97: banyan.api.v1.TreeService.CancelRequest:input_type -> banyan.api.v1.CancelRequestRequest
-	38,  // 98: banyan.api.v1.TreeService.Export:input_type -> banyan.api.v1.ExportRequest
-	43,  // 99: banyan.api.v1.TreeService.Watch:input_type -> banyan.api.v1.WatchRequest
-	45,  // 100: banyan.api.v1.TreeService.Follow:input_type -> banyan.api.v1.FollowRequest
-	66,  // 101: banyan.api.v1.EventService.Append:input_type -> banyan.api.v1.AppendRequest
-	69,  // 102: banyan.api.v1.EventService.Read:input_type -> banyan.api.v1.ReadRequest
-	71,  // 103: banyan.api.v1.EventService.Search:input_type -> banyan.api.v1.SearchRequest
-	74,  // 104: banyan.api.v1.EventService.Count:input_type -> banyan.api.v1.CountRequest
-	79,  // 105: banyan.api.v1.EventService.Tail:input_type -> banyan.api.v1.TailRequest
-	53,  // 106: banyan.api.v1.SessionService.Login:input_type -> banyan.api.v1.LoginRequest
-	55,  // 107: banyan.api.v1.SessionService.Logout:input_type -> banyan.api.v1.LogoutRequest
-	57,  // 108: banyan.api.v1.SessionService.Who:input_type -> banyan.api.v1.WhoRequest
-	62,  // 109: banyan.api.v1.NodeService.Info:input_type -> banyan.api.v1.InfoRequest
-	0,   // 110: banyan.api.v1.TreeService.Get:output_type -> banyan.api.v1.Reading
-	3,   // 111: banyan.api.v1.TreeService.Describe:output_type -> banyan.api.v1.ContextInfo
-	13,  // 112: banyan.api.v1.TreeService.List:output_type -> banyan.api.v1.ListResponse
-	20,  // 113: banyan.api.v1.TreeService.Set:output_type -> banyan.api.v1.SetResponse
-	22,  // 114: banyan.api.v1.TreeService.Call:output_type -> banyan.api.v1.CallResponse
-	25,  // 115: banyan.api.v1.TreeService.Create:output_type -> banyan.api.v1.CreateResponse
-	27,  // 116: banyan.api.v1.TreeService.Remove:output_type -> banyan.api.v1.RemoveResponse
-	33,  // 117: banyan.api.v1.TreeService.Apply:output_type -> banyan.api.v1.ApplyResponse
-	35,  // 118: banyan.api.v1.TreeService.Requests:output_type -> banyan.api.v1.RequestsResponse
-	37,  // 119: banyan.api.v1.TreeService.CancelRequest:output_type -> banyan.api.v1.RequestInfo
-	39,  // 120: banyan.api.v1.TreeService.Export:output_type -> banyan.api.v1.ExportResponse
-	44,  // 121: banyan.api.v1.TreeService.Watch:output_type -> banyan.api.v1.WatchResponse
-	46,  // 122: banyan.api.v1.TreeService.Follow:output_type -> banyan.api.v1.FollowResponse
-	67,  // 123: banyan.api.v1.EventService.Append:output_type -> banyan.api.v1.AppendResponse
-	70,  // 124: banyan.api.v1.EventService.Read:output_type -> banyan.api.v1.ReadResponse
-	72,  // 125: banyan.api.v1.EventService.Search:output_type -> banyan.api.v1.SearchResponse
-	75,  // 126: banyan.api.v1.EventService.Count:output_type -> banyan.api.v1.CountResponse
-	80,  // 127: banyan.api.v1.EventService.Tail:output_type -> banyan.api.v1.TailResponse
-	54,  // 128: banyan.api.v1.SessionService.Login:output_type -> banyan.api.v1.LoginResponse
-	56,  // 129: banyan.api.v1.SessionService.Logout:output_type -> banyan.api.v1.LogoutResponse
-	58,  // 130: banyan.api.v1.SessionService.Who:output_type -> banyan.api.v1.WhoResponse
-	63,  // 131: banyan.api.v1.NodeService.Info:output_type -> banyan.api.v1.InfoResponse
-	110, // [110:132] is the sub-list for method output_type
-	88,  // [88:110] is the sub-list for method input_type
-	88,  // [88:88] is the sub-list for extension type_name
-	88,  // [88:88] is the sub-list for extension extendee
-	0,   // [0:88] is the sub-list for field type_name
+	73,  // 72: banyan.api.v1.ReadResponse.gaps:type_name -> banyan.api.v1.EventGap
+	68,  // 73: banyan.api.v1.SearchRequest.filter:type_name -> banyan.api.v1.EventFilter
+	64,  // 74: banyan.api.v1.SearchResponse.events:type_name -> banyan.api.v1.Event
+	78,  // 75: banyan.api.v1.SearchResponse.missing:type_name -> banyan.api.v1.MissingNode
+	73,  // 76: banyan.api.v1.SearchResponse.gaps:type_name -> banyan.api.v1.EventGap
+	68,  // 77: banyan.api.v1.CountRequest.filter:type_name -> banyan.api.v1.EventFilter
+	76,  // 78: banyan.api.v1.CountResponse.counts:type_name -> banyan.api.v1.EventCount
+	78,  // 79: banyan.api.v1.CountResponse.missing:type_name -> banyan.api.v1.MissingNode
+	73,  // 80: banyan.api.v1.CountResponse.gaps:type_name -> banyan.api.v1.EventGap
+	77,  // 81: banyan.api.v1.EventCount.sizes:type_name -> banyan.api.v1.Sizes
+	68,  // 82: banyan.api.v1.TailRequest.filter:type_name -> banyan.api.v1.EventFilter
+	64,  // 83: banyan.api.v1.TailResponse.events:type_name -> banyan.api.v1.Event
+	97,  // 84: banyan.api.v1.CallRequest.ArgumentsEntry.value:type_name -> google.protobuf.Value
+	97,  // 85: banyan.api.v1.CreateRequest.SettingsEntry.value:type_name -> google.protobuf.Value
+	97,  // 86: banyan.api.v1.CreateEdit.SettingsEntry.value:type_name -> google.protobuf.Value
+	97,  // 87: banyan.api.v1.ChangeEdit.SettingsEntry.value:type_name -> google.protobuf.Value
+	97,  // 88: banyan.api.v1.ExportContext.SettingsEntry.value:type_name -> google.protobuf.Value
+	1,   // 89: banyan.api.v1.TreeService.Get:input_type -> banyan.api.v1.GetRequest
+	2,   // 90: banyan.api.v1.TreeService.Describe:input_type -> banyan.api.v1.DescribeRequest
+	12,  // 91: banyan.api.v1.TreeService.List:input_type -> banyan.api.v1.ListRequest
+	19,  // 92: banyan.api.v1.TreeService.Set:input_type -> banyan.api.v1.SetRequest
+	21,  // 93: banyan.api.v1.TreeService.Call:input_type -> banyan.api.v1.CallRequest
+	24,  // 94: banyan.api.v1.TreeService.Create:input_type -> banyan.api.v1.CreateRequest
+	26,  // 95: banyan.api.v1.TreeService.Remove:input_type -> banyan.api.v1.RemoveRequest
+	28,  // 96: banyan.api.v1.TreeService.Apply:input_type -> banyan.api.v1.ApplyRequest
+	34,  // 97: banyan.api.v1.TreeService.Requests:input_type -> banyan.api.v1.RequestsRequest
+	36,  // 98: banyan.api.v1.TreeService.CancelRequest:input_type -> banyan.api.v1.CancelRequestRequest
+	38,  // 99: banyan.api.v1.TreeService.Export:input_type -> banyan.api.v1.ExportRequest
+	43,  // 100: banyan.api.v1.TreeService.Watch:input_type -> banyan.api.v1.WatchRequest
+	45,  // 101: banyan.api.v1.TreeService.Follow:input_type -> banyan.api.v1.FollowRequest
+	66,  // 102: banyan.api.v1.EventService.Append:input_type -> banyan.api.v1.AppendRequest
+	69,  // 103: banyan.api.v1.EventService.Read:input_type -> banyan.api.v1.ReadRequest
+	71,  // 104: banyan.api.v1.EventService.Search:input_type -> banyan.api.v1.SearchRequest
+	74,  // 105: banyan.api.v1.EventService.Count:input_type -> banyan.api.v1.CountRequest
+	79,  // 106: banyan.api.v1.EventService.Tail:input_type -> banyan.api.v1.TailRequest
+	53,  // 107: banyan.api.v1.SessionService.Login:input_type -> banyan.api.v1.LoginRequest
+	55,  // 108: banyan.api.v1.SessionService.Logout:input_type -> banyan.api.v1.LogoutRequest
+	57,  // 109: banyan.api.v1.SessionService.Who:input_type -> banyan.api.v1.WhoRequest
+	62,  // 110: banyan.api.v1.NodeService.Info:input_type -> banyan.api.v1.InfoRequest
+	0,   // 111: banyan.api.v1.TreeService.Get:output_type -> banyan.api.v1.Reading
+	3,   // 112: banyan.api.v1.TreeService.Describe:output_type -> banyan.api.v1.ContextInfo
+	13,  // 113: banyan.api.v1.TreeService.List:output_type -> banyan.api.v1.ListResponse
+	20,  // 114: banyan.api.v1.TreeService.Set:output_type -> banyan.api.v1.SetResponse
+	22,  // 115: banyan.api.v1.TreeService.Call:output_type -> banyan.api.v1.CallResponse
+	25,  // 116: banyan.api.v1.TreeService.Create:output_type -> banyan.api.v1.CreateResponse
+	27,  // 117: banyan.api.v1.TreeService.Remove:output_type -> banyan.api.v1.RemoveResponse
+	33,  // 118: banyan.api.v1.TreeService.Apply:output_type -> banyan.api.v1.ApplyResponse
+	35,  // 119: banyan.api.v1.TreeService.Requests:output_type -> banyan.api.v1.RequestsResponse
+	37,  // 120: banyan.api.v1.TreeService.CancelRequest:output_type -> banyan.api.v1.RequestInfo
+	39,  // 121: banyan.api.v1.TreeService.Export:output_type -> banyan.api.v1.ExportResponse
+	44,  // 122: banyan.api.v1.TreeService.Watch:output_type -> banyan.api.v1.WatchResponse
+	46,  // 123: banyan.api.v1.TreeService.Follow:output_type -> banyan.api.v1.FollowResponse
+	67,  // 124: banyan.api.v1.EventService.Append:output_type -> banyan.api.v1.AppendResponse
+	70,  // 125: banyan.api.v1.EventService.Read:output_type -> banyan.api.v1.ReadResponse
+	72,  // 126: banyan.api.v1.EventService.Search:output_type -> banyan.api.v1.SearchResponse
+	75,  // 127: banyan.api.v1.EventService.Count:output_type -> banyan.api.v1.CountResponse
+	80,  // 128: banyan.api.v1.EventService.Tail:output_type -> banyan.api.v1.TailResponse
+	54,  // 129: banyan.api.v1.SessionService.Login:output_type -> banyan.api.v1.LoginResponse
+	56,  // 130: banyan.api.v1.SessionService.Logout:output_type -> banyan.api.v1.LogoutResponse
+	58,  // 131: banyan.api.v1.SessionService.Who:output_type -> banyan.api.v1.WhoResponse
+	63,  // 132: banyan.api.v1.NodeService.Info:output_type -> banyan.api.v1.InfoResponse
+	111, // [111:133] is the sub-list for method output_type
+	89,  // [89:111] is the sub-list for method input_type
+	89,  // [89:89] is the sub-list for extension type_name
+	89,  // [89:89] is the sub-list for extension extendee
+	0,   // [0:89] is the sub-list for field type_name
 }
 
 func init() { file_banyan_api_v1_api_proto_init() }

@@ -162,6 +162,7 @@ func (f *eventFlags) request(now time.Time) (*apiv1.ReadRequest, error) {
 func showEvents(ctx context.Context, c *cli.Invocation, client *cli.Client, q *apiv1.ReadRequest, limit int) error {
 	const page = 1000
 	var found []*apiv1.Event
+	var gaps []gapJSON
 	damaged := uint32(0)
 	for {
 		q.Limit = page
@@ -174,6 +175,7 @@ func showEvents(ctx context.Context, c *cli.Invocation, client *cli.Client, q *a
 		}
 		found = append(found, answer.GetEvents()...)
 		damaged = damaged + answer.GetDamaged()
+		gaps = withGaps(gaps, answer.GetGaps())
 		q.After = answer.GetCursor()
 		if q.GetAfter() == "" || limit > 0 && len(found) >= limit {
 			break
@@ -181,6 +183,7 @@ func showEvents(ctx context.Context, c *cli.Invocation, client *cli.Client, q *a
 	}
 	slices.Reverse(found)
 	noteDamaged(c, damaged)
+	noteOutages(c, gaps)
 	return printEvents(c, found, true)
 }
 

@@ -43,9 +43,12 @@ func noteOutages(c *cli.Invocation, gaps []gapJSON) {
 			when = "from " + cli.WholeSeconds(g.From) + " to " + cli.WholeSeconds(g.Until)
 		}
 		cause := cmp.Or(gapCauses[g.Reason], g.Reason)
-		if g.Receiver {
+		switch {
+		case g.Reason == "clock":
+			c.Note("%s may have stored its events %s with other times: its clock jumped afterwards.", g.Node, when)
+		case g.Receiver:
 			c.Note("%s may have missed what was sent to %s %s: %s.", g.Node, g.Path, when, cause)
-		} else {
+		default:
 			c.Note("%s has lost its events %s: %s.", g.Node, when, cause)
 		}
 	}

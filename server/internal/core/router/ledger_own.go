@@ -3,6 +3,7 @@ package router
 import (
 	"context"
 	"crypto/subtle"
+	"slices"
 	"time"
 
 	"banyan/access"
@@ -30,7 +31,7 @@ func (l *requestQueue) Own(ctx context.Context, who access.Principal, q *Request
 
 	local := who.Link == ""
 	switch {
-	case !q.Owner.IsZero() && !l.store.RevisionChain().Holds(q.Owner):
+	case !q.Owner.IsZero() && l.wentBackSince(q.Owner):
 		return Response{Fate: model.FateUnknown}, &model.Error{
 			Kind: model.KindUnknownFate, Detail: l.router.node + " was put back to an earlier state after the request had been sent, and does not know what became of it",
 			Remedy: "check the outcome before retrying",
@@ -48,6 +49,13 @@ func (l *requestQueue) Own(ctx context.Context, who access.Principal, q *Request
 		}
 	}
 	return l.Do(ctx, who, q)
+}
+
+// wentBackSince reports whether this node may have forgotten what it did after a revision. A backup can
+// end at that very revision.
+func (l *requestQueue) wentBackSince(at model.Position) bool {
+	restored := slices.ContainsFunc(l.store.Restores(), func(r store.Restore) bool { return r.After.Ordinal >= at.Epoch.Ordinal })
+	return restored || !l.store.RevisionChain().Holds(at)
 }
 
 // Do runs a request. One that came over a link continues if the peer disconnects.

@@ -69,7 +69,7 @@ func (e *Log) gaps(ctx context.Context) ([]model.Argument, error) {
 
 	for _, o := range e.Outages() {
 		receiver := ""
-		if paths := e.tree.ByID(o.Device); len(paths) > 0 {
+		if paths := e.tree.ByID(o.Device); len(paths) > 0 && o.IsOfReceiver() {
 			receiver = paths[0].String()
 		}
 		none := model.String("")

@@ -13,7 +13,7 @@ import (
 // Outage is a time from which events are missing, or may be.
 type Outage struct {
 	Node model.NodeID `json:"-"`
-	// Device is the receiver that was not listening. It is zero if the whole log is concerned.
+	// Device is the receiver that was not listening, or the log's context for ReasonClock. It is zero if the log has lost events.
 	Device      model.ContextID
 	From, Until model.Time // From is 0 for the beginning of the log
 	Reason      string
@@ -26,17 +26,21 @@ const (
 	ReasonRestart  = "restart"
 	ReasonCrash    = "crash"
 	ReasonFailover = "failover"
+	ReasonClock    = "clock" // it jumped at Until, so the events are not lost, but may have other times
 )
 
 // Reasons lists them.
-var Reasons = []string{ReasonFiles, ReasonRestore, ReasonRestart, ReasonCrash, ReasonFailover}
+var Reasons = []string{ReasonFiles, ReasonRestore, ReasonRestart, ReasonCrash, ReasonFailover, ReasonClock}
+
+// IsOfReceiver reports whether only one device's events are concerned.
+func (o *Outage) IsOfReceiver() bool { return !o.Device.IsZero() && o.Reason != ReasonClock }
 
 // Overlaps reports whether the outage reaches into [from, until). An until of 0 is no bound.
 func (o *Outage) Overlaps(from, until model.Time) bool {
 	return o.Until >= from && (until == 0 || o.From < until)
 }
 
-// maxOutages is how many outages of receivers a log remembers. They must fit into a mark.
+// maxOutages is how many outages of receivers and of the clock a log remembers. They must fit into a mark.
 const maxOutages = 200
 
 // Marks of the log that belong to no context.
@@ -57,7 +61,7 @@ func (e *Log) loadOutages() {
 	}
 }
 
-// RecordOutages stores outages of receivers, together with the events that tell of them. Only one
+// RecordOutages stores outages of receivers or of the clock, together with the events that tell of them. Only one
 // goroutine may call it.
 func (e *Log) RecordOutages(ctx context.Context, outages []Outage, events []model.Event) error {
 	all := slices.Concat(*e.outages.Load(), outages)

@@ -1,7 +1,7 @@
 // Package failovergaps marks the times in which a node was not listening for syslog messages, traps and
 // flows: during a failover or a restart, or after a crash. Their senders get no acknowledgement, so nobody
 // can count what was lost; each listening device gets a gap event with the interval instead, and searches
-// name it. The package does not own the devices or the event log.
+// name it. So they do the time before a jump of the clock. The package does not own the devices or the event log.
 package failovergaps
 
 import (
@@ -45,11 +45,14 @@ type service struct {
 	env     controller.Env
 	log     *eventrecorder.Log
 	changed atomic.Bool // the list of listening devices may have changed
+
+	began    time.Time // by the monotonic clock
+	jumpedTo time.Time // of the last jump of the clock that was marked
 }
 
 // Module registers the task with a node. log is the event log.
 func Module(env controller.Env, log *eventrecorder.Log) controller.Module {
-	s := &service{env: env, log: log}
+	s := &service{env: env, log: log, began: time.Now()}
 	return controller.Module{
 		Name: "outage",
 		Observe: func(changed []tree.Context, _ []tree.Tombstone) {
@@ -74,6 +77,8 @@ func (s *service) run(ctx context.Context) error {
 	var written time.Time
 	marked := len(mark) > 0
 	for more := true; more; more = backoff.Sleep(ctx, heartbeatEvery) {
+		from, to := s.env.LastClockJump()
+		s.markJump(ctx, from, to)
 		listeners = s.stillListening(listeners)
 		listening := len(listeners) > 0
 		due := s.env.Cluster != nil || written.IsZero() || time.Since(written) >= singleHeartbeatEvery

@@ -31,6 +31,11 @@ func (s *Query) ownOutages() []eventrecorder.Outage {
 	return all
 }
 
+// OwnGaps returns the gaps of this node alone. It needs only Node, Log, Below, Shows and the bounds.
+func (s *Query) OwnGaps() []Gap {
+	return s.gaps(nil, []MissingNode{{Hop: s.self(), path: model.Root}}, model.EventPlace{})
+}
+
 // gaps returns the outages that concern the caller, newest first: those of the logs of missing nodes,
 // and those of visible receivers within the page, which ends at through unless that is zero.
 func (s *Query) gaps(mounts []*Mount, missing []MissingNode, through model.EventPlace) (gaps []Gap) {
@@ -64,7 +69,8 @@ func (s *Query) gaps(mounts []*Mount, missing []MissingNode, through model.Event
 func (s *Query) gapOfDevice(o eventrecorder.Outage) (_ Gap, visible bool) {
 	for _, path := range s.Node.Tree.ByID(o.Device) {
 		c, exists := s.Node.Tree.Lookup(path)
-		if !exists || !s.Below.Contains(path) || !s.Shows(&c) {
+		ofItsNode := o.Reason == eventrecorder.ReasonClock && path.Parent().Contains(s.Below)
+		if !exists || !s.Below.Contains(path) && !ofItsNode || !s.Shows(&c) {
 			continue
 		}
 		owner := s.self()
@@ -114,7 +120,7 @@ func GapMessages(gaps []Gap) (out []*apiv1.EventGap) {
 	for i := range gaps {
 		g := &gaps[i]
 		out = append(out, &apiv1.EventGap{
-			Node: g.name, Path: g.path.String(), Receiver: !g.Device.IsZero(), From: g.From.String(), Until: g.Until.String(), Reason: g.Reason,
+			Node: g.name, Path: g.path.String(), Receiver: g.IsOfReceiver(), From: g.From.String(), Until: g.Until.String(), Reason: g.Reason,
 		})
 	}
 	return out

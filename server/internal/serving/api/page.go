@@ -9,9 +9,11 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
 	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/events/search"
 	"banyan/store/eventlog"
+	"banyan/tree"
 )
 
 // Read returns a page of the event log. A page ends at the requested number of events, at the size
@@ -34,7 +36,25 @@ func (a *API) Read(ctx context.Context, q *apiv1.ReadRequest) (*apiv1.ReadRespon
 	if err != nil {
 		return nil, err
 	}
-	return &apiv1.ReadResponse{Damaged: uint32(len(page.Damaged)) + uint32(log.Kept.LostIn(&query, page)), Events: eventMessages(filter, page.Events), Cursor: pageCursor(&query, page)}, nil
+	return &apiv1.ReadResponse{
+		Damaged: uint32(len(page.Damaged)) + uint32(log.Kept.LostIn(&query, page)), Events: eventMessages(filter, page.Events), Cursor: pageCursor(&query, page),
+		Gaps: search.GapMessages(a.gapsOfPage(log, filter, q, page)),
+	}, nil
+}
+
+// gapsOfPage returns the node's own gaps in the time of a request, as far as its page has reached.
+func (a *API) gapsOfPage(log *eventrecorder.Log, filter *search.Filter, q *apiv1.ReadRequest, page *eventlog.Page) []search.Gap {
+	decider := a.Router.Decider()
+	s := &search.Query{Node: a.node.Searcher, Log: log, Below: filter.Below, Shows: func(c *tree.Context) bool { return controller.Sees(decider, filter.Who, c) }}
+	s.From, _ = timeOf("from", q.GetFrom()) // both were parsed before
+	s.Until, _ = timeOf("until", q.GetUntil())
+	s.Least = filter.Least
+	if n := len(page.Events); page.Full && n > 0 && q.GetNewest() {
+		s.From = max(s.From, page.Events[n-1].Key.Time())
+	} else if page.Full && n > 0 {
+		s.Until = page.Events[n-1].Key.Time() + 1
+	}
+	return s.OwnGaps()
 }
 
 // parsePageRequest parses a page's bounds and limit into query.

@@ -75,6 +75,9 @@ func (h *History) ImportHistory(ctx context.Context, wire *apiv1.ImportHistoryRe
 	if err != nil {
 		return nil, err
 	}
+	if !dryRun {
+		h.noteImport(ctx, points)
+	}
 	samples := 0
 	for _, s := range given {
 		if s.GetQuality() != "gap" {

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"banyan/internal/backoff"
@@ -22,10 +23,11 @@ const maxEarlierLosses = 7
 
 // origin is what a node knows about its history even without history.db: when it began, and when it was lost.
 type origin struct {
-	// Since is the node's first start, or 1 if an earlier release has recorded before that.
+	// Since is the node's first start or its oldest import, or 1 if an earlier release has recorded before that.
 	Since  int64          `json:"since"`
 	Losses []archive.Loss `json:"losses,omitempty"`
 
+	mu             sync.Mutex // guards all fields, since imports change them too
 	known, unsaved bool
 }
 
@@ -69,6 +71,8 @@ func (h *History) runOrigin(ctx context.Context) error {
 // noteStart updates the origin for a start at a time. empty says that no history was found.
 func (h *History) noteStart(empty bool, at int64) {
 	o, epoch := &h.origin, h.cfg.Store.Epoch().Ordinal
+	o.mu.Lock()
+	defer o.mu.Unlock()
 	switch {
 	case !o.known && empty:
 		o.Since, o.unsaved = at, true
@@ -89,9 +93,23 @@ func (h *History) noteStart(empty bool, at int64) {
 	h.archive.SetLosses(o.Losses)
 }
 
+// noteImport moves the origin back to the oldest of some imported points, so that a loss covers them.
+func (h *History) noteImport(ctx context.Context, points []archive.Point) {
+	h.origin.mu.Lock()
+	for _, p := range points {
+		if p.Time < h.origin.Since {
+			h.origin.Since, h.origin.unsaved = p.Time, true
+		}
+	}
+	h.origin.mu.Unlock()
+	h.saveOrigin(ctx)
+}
+
 func (h *History) saveOrigin(ctx context.Context) (saved bool) {
+	h.origin.mu.Lock()
+	defer h.origin.mu.Unlock()
 	if h.origin.unsaved {
-		value, _ := json.Marshal(h.origin) // it has only numbers
+		value, _ := json.Marshal(&h.origin) // it has only numbers
 		_, err := h.cfg.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: []store.Change{store.PutRecord{Space: spaceOrigin, Key: keyOrigin, Value: value}}})
 		h.origin.unsaved = err != nil
 		if err != nil {
