@@ -2,7 +2,10 @@ package devices
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
 	"slices"
+	"strings"
 	"time"
 
 	"banyan/model"
@@ -14,6 +17,8 @@ const (
 	SettingTimeout      = "timeout"
 	SettingEnabled      = "enabled"
 	SettingParent       = "parent"
+	// SettingEarlier is set by the node, and keeps a device from continuing the history of another.
+	SettingEarlier = "earlier_device"
 
 	// SettingProfile is not common to all devices. Every driver that supports profiles uses this
 	// name, so that the node can restart a device when its profile changes. Empty lets the driver
@@ -72,6 +77,7 @@ func Complete(own *model.Schema) *model.Schema {
 		model.Option(SettingTimeout, model.Connects, model.Duration(DefaultTimeout), "Timeout of a poll, 1ms to 10m. After it, the device counts as not responding."),
 		model.Option(SettingEnabled, model.Plain, model.Bool(true), "Set to false to stop polls and calls. The last values stay readable."),
 		model.EmptyOption(SettingParent, model.Connects, model.TypeRef, "Device of this node through which this one is reached. This device is suspended while its parent has failed or does not respond."),
+		model.EmptyOption(SettingEarlier, model.Describes, model.TypeString, "Set by the node: the path at which a device of another kind or address has left a history. Reset it to continue that history."),
 	}, func(common model.Setting) bool {
 		return (common.Name == SettingPollInterval || common.Name == SettingTimeout) && own.SettingIndex(common.Name) >= 0
 	}))
@@ -92,6 +98,21 @@ func Complete(own *model.Schema) *model.Schema {
 		},
 	}})
 	return &s
+}
+
+// identifyingSettings say which piece of equipment a device is, whichever of them its driver has.
+var identifyingSettings = []string{"address", "host", "server", "port", "url", "socket", "serial_device", "unit", "network", "mac", "instance", "context_name", "database"}
+
+// Identity returns a text that is equal for two devices of the same kind and address.
+func Identity(schema *model.Schema, setting func(name string) model.Value) string {
+	parts := []string{schema.Kind}
+	for _, name := range identifyingSettings {
+		if i := schema.SettingIndex(name); i >= 0 && !schema.Settings[i].Secret {
+			parts = append(parts, strings.ToLower(setting(name).String()))
+		}
+	}
+	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
+	return hex.EncodeToString(sum[:8])
 }
 
 // timing holds the common settings that the scheduler uses.

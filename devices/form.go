@@ -11,6 +11,7 @@ var sharedForm = model.Form{
 	{Setting: SettingPollInterval, Min: "10ms", Max: "720h"},
 	{Setting: SettingTimeout, Min: "1ms", Max: "10m"},
 	{Setting: SettingParent, Kinds: []string{"device"}},
+	{Setting: SettingEarlier, Internal: true},
 	{Setting: "ca", Syntax: model.SyntaxLines},
 	{Setting: SettingClientCertificate, Syntax: model.SyntaxLines},
 	{Setting: SettingClientKey, Syntax: model.SyntaxLines},

@@ -97,7 +97,8 @@ func SameSettings(a, b []model.Setting) bool {
 	return slices.EqualFunc(a, b, func(x, y model.Setting) bool {
 		sameValues := x.Type == y.Type && x.Unit == y.Unit && x.Default.Equal(y.Default)
 		sameAccess := x.Right == y.Right && x.Secret == y.Secret && x.Local == y.Local
-		return x.Name == y.Name && x.Description == y.Description && sameValues && sameAccess
+		sameTexts := x.Name == y.Name && x.Description == y.Description
+		return sameTexts && sameValues && sameAccess
 	})
 }
 

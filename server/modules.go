@@ -108,6 +108,10 @@ func (n *Node) allModules() []controller.Module {
 		Assignment: n.fleet.Containing, Incidents: incidentService.Index, Checks: n.checks, Alerts: n.alerts.Open,
 	})
 	n.api.Sites = siteService
+	n.router.Obsolete = siteService.Obsolete
+	n.router.Dependants = n.checks.OverridesOf
+	n.devices.Succession = n.history.CheckSuccession
+	n.env().Subjects.Handovers = n.history
 	n.peers.MoveSite = siteService.MoveSite
 	coverageService := coverage.New(coverage.Config{
 		Env: n.env(), Router: n.router, Links: n.peers.Links, Backups: n.peers.Shelf, History: n.history, Checks: n.checks, Alerts: n.alerts, Notify: notifier,

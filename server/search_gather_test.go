@@ -22,7 +22,7 @@ type silentNodes struct{}
 
 func (p silentNodes) Search(s *search.Query) []*search.Mount {
 	at := router.MountPoint{Path: model.MustPath("/sites"), Link: "berlin"}
-	return []*search.Mount{s.Over(p, at, &search.Owners{Tree: s.Node.Tree, Below: at.Path, Sets: new(atomic.Uint64)})}
+	return []*search.Mount{s.Over(p, at, &search.Owners{Tree: s.Node.Tree, Below: at.Path, Sets: new(atomic.Uint64)}, nil)}
 }
 
 func (silentNodes) AskSearch(ctx context.Context, _ string, _ *linkv1.SearchRequest) (*linkv1.SearchResponse, error) {

@@ -47,6 +47,7 @@ type Alert struct {
 	Pending        []PendingAlertAction `json:"pending,omitempty" nullable:"false" doc:"Actions taken on this node that have not reached the owner."`
 	Device         string               `json:"device,omitempty" doc:"The device that path is or belongs to."`
 	Behind         string               `json:"behind,omitempty" doc:"For an alert on a link: the mount point of the site behind it."`
+	Removed        bool                 `json:"removed,omitempty" doc:"Of a closed alert: its device no longer exists, and another one may be at path now."`
 	WarningAt      *float64             `json:"warning_at,omitempty" doc:"The warning threshold, if it applies to the value of the variable itself."`
 	CriticalAt     *float64             `json:"critical_at,omitempty" doc:"The critical threshold, likewise."`
 }
@@ -69,7 +70,7 @@ func AlertOf(m *apiv1.Alert) Alert {
 		AcknowledgedAt: m.GetAcknowledgedAt(), AssignedTo: m.GetAssignedTo(), ShelvedUntil: m.GetShelvedUntil(), Flapping: m.GetFlapping(),
 		Escalated: m.GetEscalated(), UnknownReason: m.GetUnknownReason(), Suppressed: m.GetSuppressed(), Cause: m.GetCause(),
 		Label: m.GetLabel(), Unit: m.GetUnit(), Limit: m.GetLimit(), Description: m.GetDescription(), Runbook: m.GetRunbook(),
-		Worsened: m.GetWorsened(), EndReason: m.GetEndReason(), Device: m.GetDevice(), Behind: m.GetBehind(),
+		Worsened: m.GetWorsened(), EndReason: m.GetEndReason(), Device: m.GetDevice(), Behind: m.GetBehind(), Removed: m.GetRemoved(),
 	}
 	if m != nil {
 		a.WarningAt, a.CriticalAt = m.WarningAt, m.CriticalAt

@@ -12,7 +12,8 @@ type Event struct {
 	Key       string       `json:"key,omitempty" example:"3638784512000000000" doc:"Its key in this node's log, which increases with each event. Absent if a search found it only on another node."`
 	Node      string       `json:"node" doc:"The ID of its origin node."`
 	Position  string       `json:"position" example:"7-0123456789abcdef@42" doc:"Its position on the origin node, which is the same on all nodes."`
-	Path      string       `json:"path,omitempty" example:"/devices/local" doc:"The event's context. Absent if that has been removed."`
+	Path      string       `json:"path,omitempty" example:"/devices/local" doc:"The event's context. For a removed device it is the last path, and for any other removed context it is absent."`
+	Removed   bool         `json:"removed,omitempty" doc:"Its context no longer exists, and another one may be at path now."`
 	Time      string       `json:"time,omitempty" format:"date-time" doc:"When it happened, by the sender's clock."`
 	Committed string       `json:"committed" format:"date-time" doc:"When the origin node stored it."`
 	Source    string       `json:"source,omitempty" example:"gate-2" doc:"Its source, such as a host name or address."`
@@ -38,7 +39,7 @@ func EventOf(e *apiv1.Event) Event { return eventOf(e) }
 
 func eventOf(e *apiv1.Event) Event {
 	out := Event{
-		Key: e.GetKey(), Node: e.GetNode(), Position: e.GetPosition(), Path: e.GetPath(), Time: e.GetTime(), Committed: e.GetCommitted(), Source: e.GetSource(),
+		Key: e.GetKey(), Node: e.GetNode(), Position: e.GetPosition(), Path: e.GetPath(), Removed: e.GetRemoved(), Time: e.GetTime(), Committed: e.GetCommitted(), Source: e.GetSource(),
 		Name: e.GetName(), Severity: SeverityName(e.GetSeverity()), Message: e.GetMessage(), Raw: e.GetRaw(), Count: int64(e.GetCount()), First: e.GetFirst(), Last: e.GetLast(),
 	}
 	for _, f := range e.GetFields() {

@@ -104,6 +104,8 @@ type historyQuery struct {
 	Step  string `query:"step" maxLength:"32" example:"5m" doc:"Return rollups of this length in place of samples, at most 10,000."`
 	Limit int32  `query:"limit" minimum:"0" maximum:"40000" doc:"The most samples; 0 means 10,000."`
 	Zone  string `query:"zone" maxLength:"64" example:"Europe/Berlin" doc:"Steps of whole days begin at midnight in this time zone; default UTC."`
+
+	Earlier bool `query:"earlier" doc:"Include the history of an earlier device at the same path."`
 }
 
 type historyAnswer struct{ Body History }
@@ -159,7 +161,7 @@ func (h *Handler) deleteHistory(ctx context.Context, in *deleteHistoryRequest) (
 }
 
 func (h *Handler) history(ctx context.Context, in *historyQuery) (*historyAnswer, error) {
-	past, err := h.cfg.History.History(ctx, &apiv1.HistoryRequest{Address: in.address(), From: in.From, Until: in.Until, Step: in.Step, Limit: in.Limit, Zone: in.Zone})
+	past, err := h.cfg.History.History(ctx, &apiv1.HistoryRequest{Address: in.address(), From: in.From, Until: in.Until, Step: in.Step, Limit: in.Limit, Zone: in.Zone, Earlier: in.Earlier})
 	if err != nil {
 		return nil, err
 	}

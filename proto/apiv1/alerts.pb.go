@@ -66,7 +66,8 @@ type Alert struct {
 	Device         string                 `protobuf:"bytes,37,opt,name=device,proto3" json:"device,omitempty"`                                // the device that path is or belongs to, if the caller sees it
 	WarningAt      *float64               `protobuf:"fixed64,38,opt,name=warning_at,json=warningAt,proto3,oneof" json:"warning_at,omitempty"` // thresholds that apply to the value of variable itself
 	CriticalAt     *float64               `protobuf:"fixed64,39,opt,name=critical_at,json=criticalAt,proto3,oneof" json:"critical_at,omitempty"`
-	Behind         string                 `protobuf:"bytes,40,opt,name=behind,proto3" json:"behind,omitempty"` // for an alert on a link: the mount point of the site behind it, if the caller sees that
+	Behind         string                 `protobuf:"bytes,40,opt,name=behind,proto3" json:"behind,omitempty"`    // for an alert on a link: the mount point of the site behind it, if the caller sees that
+	Removed        bool                   `protobuf:"varint,41,opt,name=removed,proto3" json:"removed,omitempty"` // of a closed alert: its device no longer exists, and another one may be at path now
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -379,6 +380,13 @@ func (x *Alert) GetBehind() string {
 		return x.Behind
 	}
 	return ""
+}
+
+func (x *Alert) GetRemoved() bool {
+	if x != nil {
+		return x.Removed
+	}
+	return false
 }
 
 // An action that was taken on this node and has not reached the owner.
@@ -2202,7 +2210,8 @@ var File_banyan_api_v1_alerts_proto protoreflect.FileDescriptor
 
 const file_banyan_api_v1_alerts_proto_rawDesc = "" +
 	"\n" +
-	"\x1abanyan/api/v1/alerts.proto\x12\rbanyan.api.v1\"\xfb\t\n" +
+	"\x1abanyan/api/v1/alerts.proto\x12\rbanyan.api.v1\"\x95\n" +
+	"\n" +
 	"\x05Alert\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x12\n" +
@@ -2253,7 +2262,8 @@ const file_banyan_api_v1_alerts_proto_rawDesc = "" +
 	"warning_at\x18& \x01(\x01H\x00R\twarningAt\x88\x01\x01\x12$\n" +
 	"\vcritical_at\x18' \x01(\x01H\x01R\n" +
 	"criticalAt\x88\x01\x01\x12\x16\n" +
-	"\x06behind\x18( \x01(\tR\x06behind\x1a9\n" +
+	"\x06behind\x18( \x01(\tR\x06behind\x12\x18\n" +
+	"\aremoved\x18) \x01(\bR\aremoved\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\r\n" +

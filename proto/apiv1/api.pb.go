@@ -5027,7 +5027,7 @@ type Event struct {
 	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`             // its key in this node's log
 	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`           // ID of its origin node
 	Position      string                 `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`   // EPOCH@NUMBER there
-	Path          string                 `protobuf:"bytes,4,opt,name=path,proto3" json:"path,omitempty"`           // the event's context; empty if that has been removed
+	Path          string                 `protobuf:"bytes,4,opt,name=path,proto3" json:"path,omitempty"`           // the event's context; for a removed device its last path, and empty for any other removed context
 	Time          string                 `protobuf:"bytes,5,opt,name=time,proto3" json:"time,omitempty"`           // when it happened, by the sender's clock; empty if not given
 	Committed     string                 `protobuf:"bytes,6,opt,name=committed,proto3" json:"committed,omitempty"` // when the origin node stored it
 	Source        string                 `protobuf:"bytes,7,opt,name=source,proto3" json:"source,omitempty"`       // its source, such as a host name or address
@@ -5039,6 +5039,7 @@ type Event struct {
 	Count         uint64                 `protobuf:"varint,13,opt,name=count,proto3" json:"count,omitempty"` // the number of events that it represents, if more than one
 	First         string                 `protobuf:"bytes,14,opt,name=first,proto3" json:"first,omitempty"`  // when the first of them happened
 	Last          string                 `protobuf:"bytes,15,opt,name=last,proto3" json:"last,omitempty"`
+	Removed       bool                   `protobuf:"varint,16,opt,name=removed,proto3" json:"removed,omitempty"` // its context no longer exists, and another one may be at path now
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5176,6 +5177,13 @@ func (x *Event) GetLast() string {
 		return x.Last
 	}
 	return ""
+}
+
+func (x *Event) GetRemoved() bool {
+	if x != nil {
+		return x.Removed
+	}
+	return false
 }
 
 type EventField struct {
@@ -6910,7 +6918,7 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\astarted\x18\x05 \x01(\tR\astarted\x12\x1a\n" +
 	"\bcontexts\x18\x06 \x01(\x03R\bcontexts\x12\x1d\n" +
 	"\n" +
-	"process_id\x18\a \x01(\x03R\tprocessId\"\xf6\x02\n" +
+	"process_id\x18\a \x01(\x03R\tprocessId\"\x90\x03\n" +
 	"\x05Event\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1a\n" +
@@ -6927,7 +6935,8 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\x03raw\x18\f \x01(\fR\x03raw\x12\x14\n" +
 	"\x05count\x18\r \x01(\x04R\x05count\x12\x14\n" +
 	"\x05first\x18\x0e \x01(\tR\x05first\x12\x12\n" +
-	"\x04last\x18\x0f \x01(\tR\x04last\"b\n" +
+	"\x04last\x18\x0f \x01(\tR\x04last\x12\x18\n" +
+	"\aremoved\x18\x10 \x01(\bR\aremoved\"b\n" +
 	"\n" +
 	"EventField\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +

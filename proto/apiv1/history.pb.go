@@ -26,12 +26,13 @@ const (
 
 type HistoryRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Address       string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"` // PATH:NAME
-	From          string                 `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`       // RFC 3339; default an hour before until
-	Until         string                 `protobuf:"bytes,3,opt,name=until,proto3" json:"until,omitempty"`     // exclusive; default now
-	Step          string                 `protobuf:"bytes,4,opt,name=step,proto3" json:"step,omitempty"`       // like 5m: return rollups of this length in place of samples
-	Limit         int32                  `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`    // the most samples: 1 to 40,000, default 10,000; long texts count as several
-	Zone          string                 `protobuf:"bytes,6,opt,name=zone,proto3" json:"zone,omitempty"`       // like Europe/Berlin: steps of whole days begin at its midnights; default UTC
+	Address       string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`  // PATH:NAME
+	From          string                 `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`        // RFC 3339; default an hour before until
+	Until         string                 `protobuf:"bytes,3,opt,name=until,proto3" json:"until,omitempty"`      // exclusive; default now
+	Step          string                 `protobuf:"bytes,4,opt,name=step,proto3" json:"step,omitempty"`        // like 5m: return rollups of this length in place of samples
+	Limit         int32                  `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`     // the most samples: 1 to 40,000, default 10,000; long texts count as several
+	Zone          string                 `protobuf:"bytes,6,opt,name=zone,proto3" json:"zone,omitempty"`        // like Europe/Berlin: steps of whole days begin at its midnights; default UTC
+	Earlier       bool                   `protobuf:"varint,7,opt,name=earlier,proto3" json:"earlier,omitempty"` // include the history of an earlier device at the same path
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -106,6 +107,13 @@ func (x *HistoryRequest) GetZone() string {
 		return x.Zone
 	}
 	return ""
+}
+
+func (x *HistoryRequest) GetEarlier() bool {
+	if x != nil {
+		return x.Earlier
+	}
+	return false
 }
 
 type HistoryResponse struct {
@@ -1042,14 +1050,15 @@ var File_banyan_api_v1_history_proto protoreflect.FileDescriptor
 
 const file_banyan_api_v1_history_proto_rawDesc = "" +
 	"\n" +
-	"\x1bbanyan/api/v1/history.proto\x12\rbanyan.api.v1\x1a\x17banyan/api/v1/api.proto\x1a\x1cgoogle/protobuf/struct.proto\"\x92\x01\n" +
+	"\x1bbanyan/api/v1/history.proto\x12\rbanyan.api.v1\x1a\x17banyan/api/v1/api.proto\x1a\x1cgoogle/protobuf/struct.proto\"\xac\x01\n" +
 	"\x0eHistoryRequest\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\tR\x04from\x12\x14\n" +
 	"\x05until\x18\x03 \x01(\tR\x05until\x12\x12\n" +
 	"\x04step\x18\x04 \x01(\tR\x04step\x12\x14\n" +
 	"\x05limit\x18\x05 \x01(\x05R\x05limit\x12\x12\n" +
-	"\x04zone\x18\x06 \x01(\tR\x04zone\"\xcc\x04\n" +
+	"\x04zone\x18\x06 \x01(\tR\x04zone\x12\x18\n" +
+	"\aearlier\x18\a \x01(\bR\aearlier\"\xcc\x04\n" +
 	"\x0fHistoryResponse\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x12\n" +
 	"\x04unit\x18\x02 \x01(\tR\x04unit\x126\n" +

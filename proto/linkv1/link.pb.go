@@ -7310,6 +7310,7 @@ type HistoryRequest struct {
 	Cadence uint32 `protobuf:"varint,15,opt,name=cadence,proto3" json:"cadence,omitempty"`
 	// The provider may leave out the samples that these steps do not need. Unknown to 0.4.0.
 	Steps         *QuerySteps `protobuf:"bytes,16,opt,name=steps,proto3" json:"steps,omitempty"`
+	Earlier       bool        `protobuf:"varint,17,opt,name=earlier,proto3" json:"earlier,omitempty"` // include the history of an earlier device at the same path. Unknown to 0.6.0.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7454,6 +7455,13 @@ func (x *HistoryRequest) GetSteps() *QuerySteps {
 		return x.Steps
 	}
 	return nil
+}
+
+func (x *HistoryRequest) GetEarlier() bool {
+	if x != nil {
+		return x.Earlier
+	}
+	return false
 }
 
 // A query looks at a series at the times phase + n * step. It needs the last sample at each, those
@@ -9479,7 +9487,7 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x04gaps\x18\x10 \x03(\v2\x18.banyan.link.v1.EventGapR\x04gaps\"S\n" +
 	"\rCountedSource\x12.\n" +
 	"\x06source\x18\x01 \x01(\v2\x16.banyan.link.v1.OriginR\x06source\x12\x12\n" +
-	"\x04from\x18\x02 \x01(\x04R\x04from\"\xe6\x04\n" +
+	"\x04from\x18\x02 \x01(\x04R\x04from\"\x80\x05\n" +
 	"\x0eHistoryRequest\x127\n" +
 	"\tprincipal\x18\x01 \x01(\v2\x19.banyan.link.v1.PrincipalR\tprincipal\x12\x16\n" +
 	"\x06export\x18\x02 \x01(\tR\x06export\x12\x1c\n" +
@@ -9497,7 +9505,8 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\twithdrawn\x18\r \x01(\v2 .banyan.link.v1.WithdrawnRequestR\twithdrawn\x12\x1a\n" +
 	"\bsnapshot\x18\x0e \x01(\x06R\bsnapshot\x12\x18\n" +
 	"\acadence\x18\x0f \x01(\rR\acadence\x120\n" +
-	"\x05steps\x18\x10 \x01(\v2\x1a.banyan.link.v1.QueryStepsR\x05steps\"N\n" +
+	"\x05steps\x18\x10 \x01(\v2\x1a.banyan.link.v1.QueryStepsR\x05steps\x12\x18\n" +
+	"\aearlier\x18\x11 \x01(\bR\aearlier\"N\n" +
 	"\n" +
 	"QuerySteps\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\x03R\x04step\x12\x14\n" +

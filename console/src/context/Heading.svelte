@@ -4,6 +4,7 @@
   import type { Context } from '../api/types';
   import { lossesOf, previewPurge, purge } from '../api/withdrawal';
   import { toastRemoved, undoOutlook } from '../changes/removal';
+  import EarlierDevice from '../device/EarlierDevice.svelte';
   import { isFailing, worst, type Faults } from '../device/faults.svelte';
   import Identity from '../device/Identity.svelte';
   import { BACNET_OBJECT, isDevice } from '../device/layout';
@@ -281,6 +282,7 @@
 {/if}
 {#if context && isDevice(context)}
   <MaintenanceNotice {path} kind={context.kind} />
+  <EarlierDevice {context} />
 {:else if site?.path === path}
   <MaintenanceNotice path={join(path, 'system')} kind="node" />
 {/if}

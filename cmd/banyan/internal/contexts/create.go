@@ -1,6 +1,9 @@
 package contexts
 
 import (
+	"context"
+	"strings"
+
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -51,6 +54,7 @@ one setting from standard input, such as a table in CSV. Other settings take the
 				return err
 			}
 			warnOfRoute(ctx, c, client, path)
+			noteEarlierDevice(ctx, c, client, path)
 			return c.PrintDone("created "+path.String(), cli.DoneJSON{ID: done.GetId(), Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
 		},
 	}
@@ -58,4 +62,14 @@ one setting from standard input, such as a table in CSV. Other settings take the
 	queue.Register(cmd)
 	cmd.Flags().StringVar(&label, "label", "", "display name (any Unicode text)")
 	return cmd
+}
+
+// noteEarlierDevice says if a new device does not continue the history at its path.
+func noteEarlierDevice(ctx context.Context, c *cli.Invocation, client *cli.Client, path model.Path) {
+	if !strings.Contains(path.String(), "/devices/") {
+		return
+	}
+	if earlier, _ := cli.EarlierDevice(ctx, client, path); earlier { // a folder lacks the setting
+		c.Note("An earlier device was at this path. To continue its history, run: banyan history join %s", path)
+	}
 }

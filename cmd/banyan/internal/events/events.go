@@ -202,9 +202,17 @@ func printEvents(c *cli.Invocation, events []*apiv1.Event, head bool) error {
 		t.Add("KEY", "TIME", "SEVERITY", "SOURCE", "PATH", "MESSAGE")
 	}
 	for _, e := range events {
-		t.Add(cli.OrDash(e.GetKey()), cli.WholeSeconds(happenedAt(e)), e.GetSeverity(), cli.OrDash(e.GetSource()), cli.OrDash(e.GetPath()), cli.Cut(messageOf(e), maxMessageWidth))
+		t.Add(cli.OrDash(e.GetKey()), cli.WholeSeconds(happenedAt(e)), e.GetSeverity(), cli.OrDash(e.GetSource()), cli.OrDash(pathOf(e)), cli.Cut(messageOf(e), maxMessageWidth))
 	}
 	return t.Write(c.Out)
+}
+
+// pathOf is an event's path, marked if another device may be there now.
+func pathOf(e *apiv1.Event) string {
+	if e.GetRemoved() && e.GetPath() != "" {
+		return e.GetPath() + " (removed)"
+	}
+	return e.GetPath()
 }
 
 // maxMessageWidth is the width of a message in a table; "events show" and --json are not truncated.
@@ -247,12 +255,13 @@ type eventJSON struct {
 	Count     uint64                     `json:"count,omitempty"`
 	First     string                     `json:"first,omitempty"`
 	Last      string                     `json:"last,omitempty"`
+	Removed   bool                       `json:"removed,omitempty"`
 }
 
 func eventOf(e *apiv1.Event) eventJSON {
 	form := eventJSON{
 		e.GetKey(), e.GetNode(), e.GetPosition(), e.GetPath(), e.GetTime(), e.GetCommitted(), e.GetSource(), e.GetName(), e.GetSeverity(), e.GetMessage(),
-		nil, e.GetRaw(), e.GetCount(), e.GetFirst(), e.GetLast(),
+		nil, e.GetRaw(), e.GetCount(), e.GetFirst(), e.GetLast(), e.GetRemoved(),
 	}
 	for _, f := range e.GetFields() {
 		if form.Fields == nil {
@@ -307,7 +316,7 @@ func printEvent(c *cli.Invocation, e *apiv1.Event) error {
 	t := &cli.Table{}
 	for _, row := range [][2]string{
 		{"key", e.GetKey()}, {"happened", e.GetTime()}, {"kept", e.GetCommitted()}, {"severity", e.GetSeverity()}, {"name", e.GetName()}, {"source", e.GetSource()},
-		{"path", e.GetPath()}, {"node", e.GetNode()}, {"position", e.GetPosition()}, {"message", e.GetMessage()}, {"first", e.GetFirst()}, {"last", e.GetLast()},
+		{"path", pathOf(e)}, {"node", e.GetNode()}, {"position", e.GetPosition()}, {"message", e.GetMessage()}, {"first", e.GetFirst()}, {"last", e.GetLast()},
 		{"raw", string(e.GetRaw())},
 	} {
 		if row[1] != "" {

@@ -24,6 +24,7 @@ func historyClient(client *cli.Client) apiv1connect.HistoryServiceClient {
 
 func newHistory(c *cli.Invocation) *cobra.Command {
 	var since, until, step, zone string
+	var earlier bool
 	cmd := &cobra.Command{
 		Use:   "history PATH:NAME",
 		Short: "Show past values of a variable",
@@ -47,7 +48,7 @@ has of the variable is still shown.`,
 			if err != nil {
 				return err
 			}
-			q := &apiv1.HistoryRequest{Address: address.String(), Step: step, Zone: zone}
+			q := &apiv1.HistoryRequest{Address: address.String(), Step: step, Zone: zone, Earlier: earlier}
 			if q.From, err = cli.PastTime(cmd, "since", since); err != nil {
 				return err
 			}
@@ -66,7 +67,8 @@ has of the variable is still shown.`,
 	cmd.Flags().StringVar(&until, "until", "", "end of the range, exclusive: a duration ago or a `TIME` (default now)")
 	cmd.Flags().StringVar(&step, "step", "", "show rollups of this `LENGTH`, such as 5m or 1d, in place of samples")
 	cmd.Flags().StringVar(&zone, "zone", "", "begin steps of whole days at midnight in this time `ZONE`, such as Europe/Berlin (default UTC)")
-	cmd.AddCommand(newHistoryImport(c), newHistoryDelete(c))
+	cmd.Flags().BoolVar(&earlier, "earlier", false, "include the history of an earlier device at the same path")
+	cmd.AddCommand(newHistoryImport(c), newHistoryDelete(c), newHistoryJoin(c))
 	return cmd
 }
 

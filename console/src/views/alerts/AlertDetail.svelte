@@ -122,7 +122,8 @@
       <dl class="facts">
         <dt>Where</dt>
         <dd>
-          <a class="link" href={route.panel({ context: alert.path })}><bdi>{subjectOf(alert)}</bdi></a> at
+          {#if alert.removed}A device that was removed,
+          {:else}<a class="link" href={route.panel({ context: alert.path })}><bdi>{subjectOf(alert)}</bdi></a>{/if} at
           <bdi>{sites.titleOf(alert.node)}</bdi>
           <p class="hint">{alert.path}</p>
         </dd>

@@ -46,7 +46,8 @@
     const replaced = [...NOT_COPIED, 'warning_at', 'critical_at', 'delay'];
     const kept = context.settings.filter((s) => !replaced.includes(s.name) && s.value !== null);
     const values = { ...Object.fromEntries(kept.map((s) => [s.name, s.value])), watch: `${subject}:${alert.variable}` };
-    const name = `${base(context.path).slice(0, 40)}-${slug(base(subject)).slice(0, 20)}-${crypto.randomUUID().slice(0, 4)}`;
+    // Routes take a copy for its original by that name.
+    const name = `${base(context.path).slice(0, 200)}-${slug(base(subject)).slice(0, 20)}-${crypto.randomUUID().slice(0, 4)}`;
     const label = [...`${title(context)}: ${subjectOf(alert)}`].slice(0, 60).join('');
     if (!copied) await create(join(parent(context.path), name), 'alert', label, { values, texts });
     copied = true;

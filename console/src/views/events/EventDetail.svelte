@@ -45,7 +45,8 @@
   <dl class="facts">
     {#if event.path}<dt>Context</dt>
       <dd>
-        <a class="link" href={route.panel({ context: event.path })}>{labelOf(event.path)}</a>
+        {#if event.removed}A device that was removed
+        {:else}<a class="link" href={route.panel({ context: event.path })}>{labelOf(event.path)}</a>{/if}
         <p class="hint">{event.path}</p>
       </dd>{/if}
     {#if event.source}<dt>Source</dt>

@@ -60,6 +60,8 @@ type row struct {
 	Detail  string   `json:"detail,omitempty"`
 	Lifts   []string `json:"lifts,omitempty"` // the protections that the step removes
 	Notes   []string `json:"notes,omitempty"`
+	// Dependant means that the step is taken because its context went with a device that another step restores.
+	Dependant bool `json:"dependant,omitempty"`
 }
 
 // Why an answer may lack changes.

@@ -27,10 +27,11 @@ type entryBuilder struct {
 
 	schemas map[model.SchemaHash]*model.Schema
 	latest  map[model.Path]int // the index of each path's last entry
+	created map[model.ContextID]tree.Context
 }
 
 func (s *Service) describe(ctx context.Context, changes []store.Change) *entryBuilder {
-	d := &entryBuilder{Service: s, secrets: map[int]*replacedSecrets{}, schemas: map[model.SchemaHash]*model.Schema{}, latest: map[model.Path]int{}}
+	d := &entryBuilder{Service: s, secrets: map[int]*replacedSecrets{}, schemas: map[model.SchemaHash]*model.Schema{}, latest: map[model.Path]int{}, created: map[model.ContextID]tree.Context{}}
 	for _, change := range changes {
 		switch c := change.(type) {
 		case store.PutSchema:
@@ -66,12 +67,14 @@ func isRecorded(kind string) bool { return kind != access.KindOpenAlert && !acce
 // removedBy returns the contexts that a removal deletes, parents first. It leaves out the children of
 // kinds that manage their own, such as the parts of a device.
 func (s *Service) removedBy(r store.Remove) (gone []tree.Context) {
-	root, there := s.ownContext(r.Target.ID)
-	if !there {
+	root := r.Target.Path // of a folder that the same commit creates
+	if c, there := s.ownContext(r.Target.ID); there {
+		root = c.Path
+	} else if _, taken := s.cfg.Tree.Lookup(root); taken || root.IsRoot() {
 		return nil
 	}
 	wholes := map[model.Path]bool{}
-	s.cfg.Tree.Walk(root.Path, func(path model.Path) bool { return !wholes[path] }, func(c *tree.Context) bool {
+	s.cfg.Tree.Walk(root, func(path model.Path) bool { return !wholes[path] }, func(c *tree.Context) bool {
 		wholes[c.Path] = s.cfg.Kinds[c.Schema.Kind].Whole
 		if isRecorded(c.Schema.Kind) && !maintenance.IsLiveRecord(c) {
 			gone = append(gone, *c)
@@ -137,6 +140,7 @@ func (d *entryBuilder) create(c *store.Create) {
 		return
 	}
 	e := d.add(opCreate, after)
+	d.created[c.ID] = *after
 	for _, s := range c.Settings {
 		switch {
 		case s.Value.IsNone(), d.isImplied(after, s.Name):
@@ -196,6 +200,9 @@ func (d *entryBuilder) addForExisting(op string, c *tree.Context) *entry {
 // of the same context.
 func (d *entryBuilder) annotate(change *store.Move) {
 	c, there := d.ownContext(change.Target.ID)
+	if !there {
+		c = d.created[change.Target.ID]
+	}
 	at, follows := d.latest[change.Target.Path]
 	isKept := follows || there && isRecorded(c.Schema.Kind)
 	if !isKept {

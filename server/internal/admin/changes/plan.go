@@ -9,6 +9,7 @@ import (
 	"banyan/access"
 	"banyan/internal/batchid"
 	"banyan/model"
+	"banyan/server/internal/core/router"
 	"banyan/tree"
 )
 
@@ -53,6 +54,8 @@ type step struct {
 	fields  []field
 	values  map[field]model.Value // after the undo, with secrets in the clear
 	removal *entry                // the removal that it undoes, if it restores the context
+	// restores is the ID of the device that it restores. The device gets it again, and with it all of its past.
+	restores model.ContextID
 
 	goBy             map[string]model.Typed // replacedSecrets.GoBy of the secrets that it restores
 	lacking          []string               // the secrets that it does not put back
@@ -93,6 +96,8 @@ type planner struct {
 	removed       map[model.Path]bool  // by the undo
 	// stillGone has the contexts with tags that the batch has removed, and that the undo does not restore.
 	stillGone map[model.Path]bool
+	// restoredDevices has the paths at which each record has removed the devices that the undo restores.
+	restoredDevices map[*record][]model.Path
 }
 
 // plan returns the steps that undo this node's part of a change or a batch, as far as the caller sees it.
@@ -101,7 +106,10 @@ func (s *Service) plan(ctx context.Context, v *viewer, q *query) ([]*step, error
 	if err != nil {
 		return nil, err
 	}
-	p := &planner{viewer: v, q: q, stepByLineage: map[*lineage]*step{}, later: map[string][]*change{}, removed: map[model.Path]bool{}, stillGone: map[model.Path]bool{}}
+	p := &planner{
+		viewer: v, q: q, stepByLineage: map[*lineage]*step{}, later: map[string][]*change{}, removed: map[model.Path]bool{}, stillGone: map[model.Path]bool{},
+		restoredDevices: map[*record][]model.Path{},
+	}
 	if p.secrets, err = s.readSecrets(ctx); err != nil {
 		return nil, err
 	}
@@ -121,9 +129,11 @@ func (s *Service) plan(ctx context.Context, v *viewer, q *query) ([]*step, error
 // change as a possible conflict.
 func (p *planner) visit(c *change) {
 	var r row
-	isTarget := p.selects(p.q, c)
+	isDependant := p.wentWithRestored(c)
+	isTarget := isDependant || p.selects(p.q, c)
 	if isTarget {
 		r, isTarget = p.rowOf(c)
+		r.Dependant = isDependant
 	}
 
 	switch {
@@ -200,6 +210,10 @@ func (p *planner) revert(c *change, r row) {
 		return
 	case c.Op == opRemove:
 		st.exists, st.removal = true, c.entry
+		if p.cfg.Kinds.IsDevice(c.Kind) {
+			st.restores = p.idOf(c.Context)
+			p.restoredDevices[c.record] = append(p.restoredDevices[c.record], c.Path)
+		}
 	}
 
 	for _, it := range c.Items {
@@ -212,9 +226,20 @@ func (p *planner) revert(c *change, r row) {
 		case c.Op == opSet && p.hasChanged(st, &it):
 			st.conclude(outcomeRefused, "%s has been changed since%s", it.title(), p.blame(p.laterChangesOf(c.lineage, it.field)))
 		default:
-			st.put(it.field, it.Old.Value)
+			st.put(it.field, router.Relocate(it.Old.Value, c.lineage.relocate))
 		}
 	}
+}
+
+// wentWithRestored reports whether a change has removed an override together with a device that the undo restores.
+func (p *planner) wentWithRestored(c *change) bool {
+	if c.Op != opRemove || c.Kind != access.KindOverride {
+		return false
+	}
+	subject, _ := p.subjectsOf(c)
+	return subject != nil && slices.ContainsFunc(p.restoredDevices[c.record], func(device model.Path) bool {
+		return slices.ContainsFunc(subject.Patterns, func(target model.Pattern) bool { return device.Contains(target.Prefix()) })
+	})
 }
 
 // originOf returns the node of the user who has made a change over a link.

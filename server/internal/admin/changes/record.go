@@ -159,7 +159,7 @@ func (s *Service) linkToUndone(entries []entry, edits []router.Edit, commit *sto
 		}
 	}
 
-	learned := map[model.Path][]byte{}
+	learned, devices := map[model.Path][]byte{}, map[model.ContextID]bool{}
 	for i := range entries {
 		e := &entries[i]
 		st := steps[target{e.Op, e.Path}]
@@ -171,7 +171,11 @@ func (s *Service) linkToUndone(entries []entry, edits []router.Edit, commit *sto
 			e.Restores, learned[e.Path] = st.lineageKey, st.removal.Learned
 			commit.Changes = append(commit.Changes, s.extraRestoreChanges(st, s.idOf(e.Context))...)
 		}
+		if e.Op == opCreate && !st.restores.IsZero() {
+			devices[st.restores] = true
+		}
 	}
+	s.expectParts(devices)
 	return learned
 }
 

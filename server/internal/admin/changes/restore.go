@@ -8,6 +8,7 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/controller"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -19,12 +20,42 @@ var writtenByFunctions = map[string]string{"rota": "overrides"}
 
 // extraRestoreChanges returns the changes that complete a restored context, in the commit that creates it.
 func (s *Service) extraRestoreChanges(st *step, id model.ContextID) []store.Change {
-	changes := auth.MoveLogins(s.cfg.Tree, st.Kind, s.idOf(st.lineageKey), id)
-	if !st.removal.Written.IsNone() {
-		setting := store.Setting{Name: writtenByFunctions[st.Kind], Value: st.removal.Written.Value}
-		changes = append(changes, store.Set{Target: store.ByID(id), Settings: []store.Setting{setting}, Schema: st.schema})
+	if st.removal.Written.IsNone() {
+		return nil
 	}
-	return changes
+	setting := store.Setting{Name: writtenByFunctions[st.Kind], Value: st.removal.Written.Value}
+	return []store.Change{store.Set{Target: store.ByID(id), Settings: []store.Setting{setting}, Schema: st.schema}}
+}
+
+// expectParts lets the parts of restored devices have their former IDs, when their drivers find them again.
+func (s *Service) expectParts(devices map[model.ContextID]bool) {
+	type place struct {
+		path    model.Path
+		removal model.Version
+	}
+	var gone []tree.Tombstone
+	if len(devices) > 0 {
+		gone = s.cfg.Subjects.RemovedBelow(model.Root)
+	}
+	ids := map[place]model.ContextID{}
+	for i := range gone {
+		ids[place{gone[i].Path, gone[i].Version}] = gone[i].ID
+	}
+
+	parts := map[controller.Part]model.ContextID{}
+	for at, id := range ids {
+		for above := at.path.Parent(); !above.IsRoot(); above = above.Parent() {
+			if devices[ids[place{above, at.removal}]] && s.isLastRemoval(id, at.removal) {
+				parts[controller.Part{Parent: ids[place{at.path.Parent(), at.removal}], Segment: at.path.Base()}] = id
+			}
+		}
+	}
+	s.cfg.Commits.ExpectParts(parts)
+}
+
+func (s *Service) isLastRemoval(id model.ContextID, removal model.Version) bool {
+	last, _ := s.cfg.Tree.Removed(id)
+	return last.Version == removal
 }
 
 // placeholderSecrets are valid values for the secrets that a kind may require. A context that is restored
@@ -93,7 +124,7 @@ func (p *planner) noteRestored(st *step) {
 			st.Notes = append(st.Notes, "the folder "+above.Base()+" is not restored with it, so it lacks the tags that it inherited there")
 		}
 	}
-	if logins := auth.MoveLogins(p.cfg.Tree, st.Kind, p.idOf(st.lineageKey), model.ContextID{}); len(logins) > 0 {
+	if auth.HasLogins(p.cfg.Tree, st.restores) {
 		st.Lifts = append(st.Lifts, "the logins of its devices work again")
 	}
 }

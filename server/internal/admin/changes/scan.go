@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/references"
 	"banyan/tree"
 )
 
@@ -38,6 +40,19 @@ type lineage struct {
 	context tree.Context // its schema is nil if it is gone
 	// superseded means that it is gone, and that another context has had its path since.
 	superseded bool
+	// renamed has the moves of folders since it was removed, newest first.
+	renamed []references.Move
+}
+
+// relocate returns where a path of the time of a context's removal is, after the later moves of folders.
+// Every path has one, which router.Relocate is told.
+func (l *lineage) relocate(path model.Path) (model.Path, bool) {
+	for _, move := range slices.Backward(l.renamed) {
+		if to, inside := move.NewPath(path); inside && path != move.From {
+			path = to
+		}
+	}
+	return path, true
 }
 
 func (l *lineage) exists() bool { return l.context.Schema != nil }
@@ -53,11 +68,12 @@ type scanner struct {
 	lineages map[string]*lineage
 	taken    map[model.Path]bool // paths of the removed contexts seen so far
 	undoneBy map[string]string
+	renamed  []references.Move // the moves of folders seen so far
 }
 
 // scan visits the entries, newest first, of the commits for which wanted is true. visit must not read the store.
 func (s *Service) scan(ctx context.Context, wanted func(slot) bool, visit func(*change)) error {
-	sc := &scanner{s, map[string]*lineage{}, map[model.Path]bool{}, map[string]string{}}
+	sc := &scanner{Service: s, lineages: map[string]*lineage{}, taken: map[model.Path]bool{}, undoneBy: map[string]string{}}
 	return s.log.newestFirst(ctx, func(at slot, document []byte) error {
 		if !wanted(at) {
 			return nil
@@ -90,6 +106,11 @@ func (sc *scanner) changeAt(r *record, at slot, index int) *change {
 		sc.lineages[e.Restores] = c.lineage
 	}
 
+	if e.Op == opMove && e.Kind == controller.KindFolder && len(e.Items) > 0 {
+		from, _ := e.Items[0].Old.Ref()
+		sc.renamed = append(sc.renamed, references.Move{From: from.Path, To: e.Path})
+	}
+
 	c.undoneBy = sc.undoneBy[c.id]
 	if c.undoneBy == "" {
 		for _, id := range e.Undoes {
@@ -106,6 +127,8 @@ func (sc *scanner) newLineage(e *entry) *lineage {
 		return l
 	}
 
+	l.renamed = sc.renamed
+	l.path, _ = l.relocate(l.path)
 	_, occupied := sc.cfg.Tree.Lookup(l.path)
 	l.superseded = occupied || sc.taken[l.path]
 	sc.taken[l.path] = true

@@ -167,6 +167,9 @@ func editOf(r *row, value func(*item) model.Value) router.Edit {
 func (st *step) edit() router.Edit {
 	e := editOf(&st.row, func(it *item) model.Value { return st.values[it.field] })
 	e.Undo, e.StandIns = st, st.placeholders()
+	if st.Op == opCreate {
+		e.Restores = st.restores
+	}
 	if st.present != nil {
 		e.Expected = st.present.Version
 	}

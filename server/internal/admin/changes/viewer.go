@@ -83,7 +83,7 @@ func (v *viewer) filter(r *row, subject *access.Subject) bool {
 func (v *viewer) filterRemote(a *answer, q *query) {
 	var visible []row
 	for _, r := range a.Rows {
-		isAskedFor := q.Related || containsAny(q.Paths, r.Path)
+		isAskedFor := q.Related || r.Dependant || containsAny(q.Paths, r.Path)
 		if isAskedFor && v.filter(&r, nil) {
 			visible = append(visible, r)
 		}

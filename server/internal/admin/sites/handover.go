@@ -19,11 +19,12 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/references"
 	"banyan/server/internal/core/router"
+	"banyan/store"
 	"banyan/tree"
 )
 
 const (
-	opHandOver = "handover"
+	opHandOver = audit.OperationHandover
 	// mirrorTimeout is how long the new device may take to appear in this node's tree.
 	mirrorTimeout = time.Minute
 )
@@ -62,26 +63,30 @@ func (h *handover) run(ctx context.Context) error {
 		return model.Errorf(model.KindConflict, "it is being handed over")
 	}
 	defer h.handingOver.Delete(old.ID)
-	if err := h.cfg.Audit.Write(ctx, auditRow(ctx, opHandOver, old.Path, "to "+h.move.To.String(), audit.OutcomeBegun)); err != nil {
+	row := func(outcome string) store.Audit {
+		return auditRow(ctx, opHandOver, old.Path, audit.MovedTo+h.move.To.String(), outcome)
+	}
+	if err := h.begin(ctx, row(audit.OutcomeBegun)); err != nil {
 		return err
 	}
 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishTimeout)
 	defer cancel()
-	if err := h.apply(ctx, false, h.create); err != nil {
-		return err
+	if !h.resumes {
+		h.carryHandling(ctx)
+		if err := h.apply(ctx, false, h.create); err != nil {
+			return err
+		}
 	}
 	created, err := h.awaitNew(ctx)
-	if err == nil {
-		err = h.catchUp(ctx)
-	}
-	if err == nil {
-		err = h.cfg.History.HandOver(ctx, h.old, &created, h.changesOf(h.meters))
+	if err == nil && !h.cfg.History.HasHeir(old.ID) {
+		if err = h.catchUp(ctx); err == nil {
+			err = h.cfg.History.HandOver(ctx, h.old, &created, batchText(h.batch), append(h.changesOf(h.meters), row(audit.OutcomeDone)))
+		}
 	}
 	if err != nil {
 		return &model.Error{
-			Kind: model.KindUnknownFate, Detail: "the new device was created, but does not continue the old one", Err: err,
-			Remedy: "remove " + h.move.To.String() + ", and try again",
+			Kind: model.KindUnknownFate, Detail: "the new device was created, but does not continue the old one yet", Err: err, Remedy: "repeat the handover to finish it",
 		}
 	}
 
@@ -93,7 +98,10 @@ func (h *handover) run(ctx context.Context) error {
 	carried := h.carry(ctx, false)
 	h.carryLearned(ctx, false)
 	h.rewriteLocalSettings(ctx)
-	return h.cleanUp(ctx, carried)
+	if err := h.cleanUp(ctx, carried); err != nil {
+		return err
+	}
+	return h.end(ctx)
 }
 
 // catchUp has the history copies fetch the old device's last samples, and notes if they could not.
@@ -155,7 +163,7 @@ func (h *handover) cleanUp(ctx context.Context, carried []tree.Context) error {
 
 	if failure != nil {
 		return &model.Error{
-			Kind: model.KindOf(failure), Detail: "the new device has taken over, but the old node still has " + strings.Join(left, ", "), Err: failure, Remedy: "remove that",
+			Kind: model.KindOf(failure), Detail: "the new device has taken over, but the old node still has " + strings.Join(left, ", "), Err: failure, Remedy: "repeat the handover, or remove that",
 		}
 	}
 	if queued {

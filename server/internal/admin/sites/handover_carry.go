@@ -113,10 +113,21 @@ func (h *handover) carryOne(ctx context.Context, dryRun bool, c *tree.Context, m
 		}
 	}
 
+	if twin, there := h.cfg.Tree.Lookup(at); there && h.resumes && twin.Schema.Kind == c.Schema.Kind && h.namesNewDevice(&twin, newRoot) {
+		return ""
+	}
 	if err := h.apply(ctx, dryRun, create); err != nil {
 		return h.newOwner.Name + " refuses it: " + router.ReasonOf(err)
 	}
 	return ""
+}
+
+// namesNewDevice reports whether a context of the new node is about the new device, as one that was carried is.
+func (h *handover) namesNewDevice(c *tree.Context, newRoot model.Path) bool {
+	here := &references.Move{From: h.move.To, To: h.move.From}
+	there := &references.Move{To: h.move.From}
+	there.From, _ = newRoot.Below(h.move.To)
+	return len(mentionsIn(c, h.cfg.Kinds.Declared(c.Schema.Kind), there, here)) > 0
 }
 
 // noteDeselected reports a definition of the old node whose pattern selects the device, unless the new

@@ -33,6 +33,7 @@ type handover struct {
 
 	old       []tree.Context // the device, then its parts
 	oldIsDown bool
+	resumes   bool     // an interrupted handover has created the new device
 	newOwner  tree.Hop // the new owner
 	create    router.Edit
 	secrets   []string
@@ -43,7 +44,7 @@ type handover struct {
 
 // plan checks all that can be checked before anything changes.
 func (h *handover) plan(ctx context.Context) error {
-	if err := h.findDevice(); err != nil {
+	if err := h.findDevice(ctx); err != nil {
 		return err
 	}
 	if err := h.findNewOwner(); err != nil {
@@ -70,11 +71,13 @@ func (h *handover) plan(ctx context.Context) error {
 	if err := h.compareProfiles(); err != nil {
 		return err
 	}
-	if err := h.planDevice(ctx); err != nil {
-		return err
-	}
-	if err := h.checkCreate(ctx); err != nil {
-		return err
+	if !h.resumes {
+		if err := h.planDevice(ctx); err != nil {
+			return err
+		}
+		if err := h.checkCreate(ctx); err != nil {
+			return err
+		}
 	}
 	h.meters = h.adoptMeters(nil, model.Root, h.move)
 	for _, a := range h.meters {
@@ -91,7 +94,7 @@ func (h *handover) plan(ctx context.Context) error {
 
 // findDevice loads the device and its parts. The caller must see all of them, since their whole history
 // will be readable at the new path.
-func (h *handover) findDevice() error {
+func (h *handover) findDevice(ctx context.Context) error {
 	at := model.Address{Path: h.move.From}
 	device, err := h.cfg.Router.Look(h.who, opHandOver, at)
 	if err != nil {
@@ -103,7 +106,10 @@ func (h *handover) findDevice() error {
 	if !h.cfg.Kinds.IsDevice(device.Schema.Kind) {
 		return model.Errorf(model.KindUnsupported, "only a device can be handed over, and this is of the kind %s", device.Schema.Kind)
 	}
-	if h.cfg.History.HasHeir(device.ID) {
+	if err := h.findInterrupted(ctx, device.ID); err != nil {
+		return err
+	}
+	if h.cfg.History.HasHeir(device.ID) && !h.resumes {
 		return &model.Error{Kind: model.KindConflict, Detail: "it has been handed over already", Remedy: "remove it, unless that is queued"}
 	}
 	if h.cfg.History.Handovers(device.ID) >= history.MaxHandovers {
@@ -149,7 +155,7 @@ func (h *handover) findNewOwner() error {
 	if !h.cfg.Router.Decide(h.who, access.Entity{Path: to, Kind: device.Schema.Kind}, model.RightConfigure, true).Allowed {
 		return model.Errorf(model.KindDenied, "denied by %s: configure is needed at the new path", h.cfg.Name)
 	}
-	if c, there := h.cfg.Tree.Lookup(to); there && h.sees(h.who, &c) {
+	if c, there := h.cfg.Tree.Lookup(to); there && h.sees(h.who, &c) && !h.resumes {
 		return model.Errorf(model.KindExists, "a context already exists at the new path")
 	}
 	if tenantOf(device.Path) != tenantOf(to) {
@@ -225,7 +231,7 @@ func (h *handover) planDevice(ctx context.Context) error {
 	var unseen []string
 	for _, s := range h.cfg.Kinds[device.Schema.Kind].Schema.Settings {
 		switch {
-		case s.Local:
+		case s.Local, s.Name == devices.SettingEarlier:
 		case s.Secret:
 			h.secrets = append(h.secrets, s.Name)
 		case device.Schema.SettingIndex(s.Name) < 0:
@@ -286,7 +292,7 @@ func (h *handover) dropUnsetSecrets(ctx context.Context) {
 func (h *handover) copyOf(c *tree.Context, at model.Path) router.Edit {
 	e := router.Edit{Op: controller.OpCreate, Path: at, Kind: c.Schema.Kind, Label: &c.Label, Tags: proto.TagsOf(c.Extra)}
 	for i, value := range c.Settings {
-		if s := &c.Schema.Settings[i]; !s.Secret && !value.IsNone() {
+		if s := &c.Schema.Settings[i]; !s.Secret && !value.IsNone() && s.Name != devices.SettingEarlier {
 			e.Settings = append(e.Settings, model.Argument{Name: s.Name, Value: value})
 		}
 	}

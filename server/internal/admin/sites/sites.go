@@ -1,6 +1,6 @@
 // Package sites retires a site, moves one below a region, and hands a device over to another node.
 // These touch links, settings and history at once, so it sits above those modules. It holds no state
-// but unfinished moves.
+// but unfinished moves and handovers.
 package sites
 
 import (
@@ -50,6 +50,7 @@ type Config struct {
 type Service struct {
 	cfg         Config
 	handingOver sync.Map // the IDs of the devices that are being handed over
+	abandoned   sync.Map // the batches of the handovers that were taken back
 	moves       siteMoves
 }
 
@@ -63,7 +64,7 @@ func New(cfg Config) *Service {
 // Module registers the service with a node.
 func (s *Service) Module() controller.Module {
 	tasks := []controller.Task{{Name: "site moves", Run: s.runMoves}}
-	return controller.Module{Name: "sites", Start: s.loadMoves, Tasks: tasks, Services: []controller.Service{{
+	return controller.Module{Name: "sites", Start: s.loadMoves, Tasks: tasks, Checks: s.checkInterrupted, Services: []controller.Service{{
 		Name: apiv1connect.SiteServiceName,
 		Methods: access.Methods{
 			apiv1connect.SiteServiceRetireProcedure:   {Who: access.Entitled, Right: model.RightAdminister, Field: "path"},

@@ -50,6 +50,7 @@ type engine struct {
 	windows     map[model.Path]*maintenance.Window
 	phases      map[model.Path]phase     // what was last published for each window
 	records     map[model.Path]*instance // by the path of their contexts
+	inherited   map[faultKey]inheritance // see ContinueHandling
 	timers      timers
 	bindings
 	consequences

@@ -251,6 +251,9 @@ func (e *engine) sweep() {
 		switch {
 		case in.lacksVariable() && in.Record.Open():
 			e.release(in)
+		case in.def.onEvents && in.Record.Open() && e.hasLostDevice(in):
+			in.Retire(e.step(in, nil), "its device was removed")
+			e.schedule(in)
 		case in.def.onEvents && in.def.running() && in.Active():
 			e.updateEventReachability(in)
 		}

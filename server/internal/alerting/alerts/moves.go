@@ -12,6 +12,7 @@ import (
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/references"
+	"banyan/server/internal/core/subjects"
 	"banyan/tree"
 )
 
@@ -186,4 +187,17 @@ func (e *engine) followMounts() {
 			e.markDirty(in)
 		}
 	}
+}
+
+// hasLostDevice reports whether the device of an alert on events is gone, so that no event could clear it.
+func (e *engine) hasLostDevice(in *instance) bool {
+	subject := in.Record.Subject
+	if subject.IsZero() || len(e.Tree.ByID(subject)) > 0 {
+		return false
+	}
+	if _, wasDevice := e.Subjects.LastPlace(subject); !wasDevice {
+		return false
+	}
+	device, there := e.deviceOf(in.path)
+	return !there || !subjects.IsOlder(device.ID, subject) // otherwise only a part is gone, which may return
 }

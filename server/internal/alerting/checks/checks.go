@@ -43,6 +43,8 @@ type Engine interface {
 	AcceptChecks(ctx context.Context, below model.Path, by access.Principal, dryRun bool) (accepted []model.Path, unknown int, err error)
 	// ChecksProblem says why no check can run in the scope of a path, or is empty.
 	ChecksProblem(path model.Path) string
+	// ContinueHandling repeats, in the name of a user, what was done about a device's alerts at its former owner.
+	ContinueHandling(by access.Principal, device model.Path, all []Handling)
 	// Replay answers FunctionReplay.
 	Replay(ctx context.Context, by access.Principal, given controller.Arguments) ([]model.Argument, error)
 	// StartDrill raises a test alert about a device, and returns its ID.

@@ -41,7 +41,8 @@ func (f functions) Call(ctx context.Context, at *tree.Context, function string, 
 	if _, mounted := controller.MountPoints(f.cfg.Tree).At(path); mounted {
 		return nil, invalid.Input("that node must be of this release, and export its /checks", "the path belongs to another node")
 	}
-	if function != functionUnset && path != Beside(path, controller.DevicesPath) && !f.hasVisible(by, path) {
+	mayBeAbsent := function == functionUnset || function == FunctionImportHandling
+	if !mayBeAbsent && path != Beside(path, controller.DevicesPath) && !f.hasVisible(by, path) {
 		return nil, invalid.Input("`banyan checks` lists the paths", "there is no such device, row or folder")
 	}
 
@@ -54,6 +55,8 @@ func (f functions) Call(ctx context.Context, at *tree.Context, function string, 
 		return f.accept(ctx, by, path, given["dry_run"].Bool())
 	case FunctionExportLearned:
 		return f.exportLearned(by, path)
+	case FunctionImportHandling:
+		return nil, f.importHandling(by, path, given[FieldHandling].Bytes())
 	case FunctionImportLearned:
 		return nil, f.importLearned(ctx, by, path, given[FieldLearned].Bytes())
 	}

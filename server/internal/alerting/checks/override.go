@@ -227,3 +227,24 @@ func mayBelow(in controller.View, d *access.Decider, who access.Principal, path 
 	}
 	return nil
 }
+
+// OverridesOf is a router.Dependants. It finds the overrides whose target is one of some devices, or a part of one.
+func (s *Service) OverridesOf(removed map[model.Path]bool) (found []tree.Context) {
+	folders := map[model.Path]bool{}
+	for device := range removed {
+		folder, _ := folderOf(s.cfg.Tree, device)
+		folders[folder] = true
+	}
+	for _, folder := range slices.SortedFunc(maps.Keys(folders), model.Path.Compare) {
+		for _, c := range controller.DirectlyBelow(s.cfg.Tree, folder) {
+			target, _ := c.SettingNamed(settingTarget).Ref()
+			for !target.Path.IsRoot() && !removed[target.Path] {
+				target.Path = target.Path.Parent()
+			}
+			if c.Schema.Kind == KindOverride && removed[target.Path] {
+				found = append(found, c)
+			}
+		}
+	}
+	return found
+}

@@ -155,6 +155,7 @@ var Schema = model.Schema{
 			Parameters:  []model.Field{{Name: parameterPath, Type: model.TypeRef, Optional: true, Description: "Only the sites and devices at or below it."}},
 			Results:     []model.Field{{Name: "facts", Type: model.TypeBytes, Description: "In a format that only nodes read."}},
 		},
+		importHandlingFunction,
 		exportFunction,
 		importFunction,
 		replayFunction,

@@ -21,7 +21,7 @@ func (s *Service) limitsOf(a *alerts.Alert) (limits []*observed) {
 
 	reader := tags.NewNodeReader(s.cfg.Tree)
 	for _, blinded := range a.Blinded {
-		o := &observed{path: blinded.Path, definition: blinded.Definition, severity: blinded.Severity}
+		o := &observed{path: blinded.Path, definition: blinded.Definition, original: s.cfg.Subjects.OriginalOf(blinded.Definition), severity: blinded.Severity}
 		o.Alert.Tags = reader.At(blinded.Path)
 		if blinded.Check != "" {
 			o.Alert.Labels = map[string]string{"check": blinded.Check}

@@ -99,6 +99,7 @@ func (f *Forecast) noteChannel(path string, l *lane) {
 // Of returns the prospects of an alert with each route whose filters match it.
 func (f *Forecast) Of(a *alerts.Alert) (all []Prospect) {
 	o := &observed{path: a.Path, definition: a.Definition, severity: a.Severity, limits: f.service.limitsOf(a)}
+	o.original = f.service.cfg.Subjects.OriginalOf(a.Definition)
 	o.Alert.Tags = f.tags.At(a.Path)
 	if len(a.Covers) > 0 {
 		o.reaches = f.reacher(f.withDependents(a.Covers))

@@ -11,6 +11,7 @@ import (
 type observed struct {
 	paging.Observation
 	path, definition model.Path
+	original         model.Path // the definition that its own is a copy of, if any
 	severity, peak   model.Severity
 
 	visibility func(*route) visibility

@@ -70,9 +70,9 @@ var silencedBy = map[string]paging.Reason{alerts.SuppressedShelved: paging.Reaso
 
 // observedOf converts an alert. Long texts are clipped, so that a notification has a bounded size.
 func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
-	o := &observed{path: a.Path, definition: a.Definition, severity: a.Severity, peak: a.Peak, limits: s.limitsOf(a)}
+	o := &observed{path: a.Path, definition: a.Definition, original: s.cfg.Subjects.OriginalOf(a.Definition), severity: a.Severity, peak: a.Peak, limits: s.limitsOf(a)}
 	o.Observation = paging.Observation{
-		Quiet: a.Quiet, Stale: a.Unreachable, Silenced: silencedBy[a.Suppressed],
+		Inherited: a.AcknowledgedBy != "" && a.AcknowledgedAt == a.Since, Quiet: a.Quiet, Stale: a.Unreachable, Silenced: silencedBy[a.Suppressed],
 		Facts: paging.Facts{Serial: a.Serial, Worsened: a.Worsened, Closed: closed, Mounted: len(a.Via) > 0, Site: a.Root, Blind: a.Blind, Covers: a.Covers},
 	}
 	o.InputSilent = a.UnknownReason == lifecycle.InputSilent

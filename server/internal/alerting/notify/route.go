@@ -176,8 +176,12 @@ func (r *route) admits(o *observed) bool {
 	if o.Mounted && lifecycle.IsCutOffDrill(o.Alert.ID, o.Alert.Labels) { // it would not have got here
 		return false
 	}
-	takesDefinition := r.within.Contains(o.definition) && selects(r.definitions, o.definition)
+	takesDefinition := r.within.Contains(o.definition) && r.namesDefinition(o)
 	return takesDefinition && o.severity >= r.severity && r.labels.Matches(o.Alert.Labels)
+}
+
+func (r *route) namesDefinition(o *observed) bool {
+	return selects(r.definitions, o.definition) || !o.original.IsRoot() && selects(r.definitions, o.original)
 }
 
 func (r *route) matches(o *observed) bool {

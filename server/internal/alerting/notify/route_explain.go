@@ -209,7 +209,7 @@ func (r *route) explain(o *observed, enabled bool, when model.Time) (reason stri
 		return "its paths do not match", false
 	case !r.tags.Matches(o.Alert.Tags):
 		return "its tags do not match", false
-	case !anyDefinition && !selects(r.definitions, o.definition):
+	case !anyDefinition && !r.namesDefinition(o):
 		return "its definitions do not match", false
 	case o.Alert.Labels != nil && !r.labels.Matches(o.Alert.Labels):
 		return "its labels do not match", false

@@ -6,6 +6,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/push"
 	"banyan/server/internal/core/controller"
+	"banyan/tree"
 
 	"github.com/prometheus/client_golang/prometheus"
 )
@@ -29,7 +30,7 @@ func (h *Hub) Module() controller.Module {
 		Metrics: []prometheus.Collector{&deviceMetrics{h}},
 	}
 	for _, schema := range h.Manager.Schemas() {
-		kind := controller.Kind{Controller: h, Whole: true, Folder: controller.DevicesPath, Movable: true}
+		kind := controller.Kind{Controller: h, Whole: true, Folder: controller.DevicesPath, Movable: true, Implied: isImplied}
 		if schema.Kind == push.Kind {
 			kind.Supplies = map[string]controller.Supplier{push.SettingTimezone: controller.NodeZone(push.SettingHours)}
 		}
@@ -58,3 +59,5 @@ func (h *Hub) identitySetting(kind string) string {
 
 // Count returns how many devices the node has.
 func (h *Hub) Count() int { return h.Manager.Stats().Devices }
+
+func isImplied(_ *tree.Context, setting string) bool { return setting == devices.SettingEarlier }

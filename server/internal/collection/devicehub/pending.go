@@ -11,6 +11,7 @@ import (
 
 	"banyan/internal/text/clip"
 	"banyan/model"
+	"banyan/server/internal/core/controller"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -77,7 +78,7 @@ func (b *pendingChildren) add(path model.Path, label string, schema *model.Schem
 	}
 	u := b.children[path.Base()]
 	if u == nil {
-		u = &pendingChild{sink: &contextSink{id: h.commits.NewID(), hub: h, pendingChildren: b}}
+		u = &pendingChild{sink: &contextSink{id: h.commits.IDOfPart(controller.Part{Parent: b.parent, Segment: path.Base()}), hub: h, pendingChildren: b}}
 		b.children[path.Base()] = u
 		h.sinks.Set(u.sink.id, u.sink)
 	}

@@ -48,7 +48,7 @@ var AuditFunctions = []model.Function{
 			{Name: "limit", Type: model.TypeInt64, Optional: true, Description: "Maximum number of rows, 1 to 1000. Default 100."},
 			{Name: "who", Type: model.TypeString, Optional: true, Description: "Only rows of this user. The name alice also matches alice@hq."},
 			{Name: "operation", Type: model.TypeString, Optional: true, Description: "Only this operation: set, call, create, remove, login, ..."},
-			{Name: "path", Type: model.TypeString, Optional: true, Description: "Only rows at or below this path."},
+			{Name: "path", Type: model.TypeString, Optional: true, Description: "Only rows at or below this path, or at one from which its context was moved."},
 			{Name: "outcome", Type: model.TypeString, Optional: true, Description: "Only outcomes that start with this: done, begun, forwarded, refused, failed, unknown."},
 			{Name: "since", Type: model.TypeTime, Optional: true, Description: "Only rows at or after this time."},
 			{Name: "until", Type: model.TypeTime, Optional: true, Description: "Only rows before this time."},
@@ -123,7 +123,7 @@ func (a *Log) Read(ctx context.Context, by access.Principal, g controller.Argume
 		}
 	}
 
-	rows, more, err := a.store.Audit(ctx, q)
+	rows, more, err := a.find(ctx, q)
 	if err != nil {
 		return nil, err
 	}

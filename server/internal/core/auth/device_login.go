@@ -121,19 +121,13 @@ func (t *Tokens) createLogin(ctx context.Context, user *tree.Context, terms toke
 	return []model.Argument{{Name: "expires", Value: given["expires"]}, {Name: "path", Value: given["path"]}}, nil
 }
 
-// MoveLogins returns the changes that give the logins of a removed broker to the one that restores it.
-func MoveLogins(in controller.View, kind string, from, to model.ContextID) (changes []store.Change) {
-	if kind != kindBroker {
-		return nil
-	}
+// HasLogins reports whether devices can log in to the broker with an ID.
+func HasLogins(in controller.View, broker model.ContextID) (found bool) {
 	in.Walk(controller.UsersPath, nil, func(c *tree.Context) bool {
-		if c.Schema.Kind == controller.KindToken && c.SettingNamed(settingBroker).Text() == from.String() {
-			broker := store.Setting{Name: settingBroker, Value: model.String(to.String())}
-			changes = append(changes, store.Set{Target: controller.Target(c), Settings: []store.Setting{broker}, Schema: c.Schema})
-		}
-		return true
+		found = c.Schema.Kind == controller.KindToken && c.SettingNamed(settingBroker).Text() == broker.String()
+		return !found
 	})
-	return changes
+	return found
 }
 
 // loginSettings returns what a login stores beyond an ordinary token.

@@ -32,6 +32,8 @@ type Commits struct {
 	Room      func([]store.Change) error // refuses commits that exceed a resource limit
 	committed func([]store.Change)       // called with the changes of each confirmed commit
 
+	returning returningParts
+
 	mu        sync.Mutex // serializes notifying the observers
 	seen      uint64     // change number up to which the observers were notified
 	observers []Observer

@@ -49,6 +49,8 @@ type Proposal struct {
 	Also []store.Change
 	// Along means that the context is removed because one above it is.
 	Along bool
+	// Restores is the ID that a created context had before its removal, if this is an undo.
+	Restores model.ContextID
 
 	// Tree and Rights are the state to check the proposal against. In a batch they include the
 	// effects of earlier edits, so a controller must use them instead of the live tree.

@@ -26,6 +26,8 @@ type Move struct {
 	Extends bool
 	// Lingers means that the subtree also stays at From for a while, so that access rules must cover both paths.
 	Lingers bool
+	// LeavesPast means that the past of removed devices stays below From, so that the rules that hide it must stay too.
+	LeavesPast bool
 }
 
 // NewPath returns where a path will be. It returns false for one that does not move, or would be too long.
@@ -105,7 +107,8 @@ func (m *Move) mapText(value model.Value, change func(string) string) model.Valu
 		for i, cell := range row {
 			cells[i] = m.mapText(cell, change)
 		}
-		if m.Lingers && !slices.EqualFunc(row, cells, model.Value.Equal) {
+		stays := m.Lingers || m.LeavesPast && slices.ContainsFunc(row, model.String(model.RightNone.String()).Equal)
+		if stays && !slices.EqualFunc(row, cells, model.Value.Equal) {
 			copied.Rows = append(copied.Rows, row)
 		}
 		copied.Rows = append(copied.Rows, cells)

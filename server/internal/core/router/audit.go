@@ -15,6 +15,7 @@ func (r *Router) auditRows(ctx context.Context, who access.Principal, q *Request
 	switch {
 	case q.unaudited:
 		return nil
+	case len(q.Edits) == 1 && q.Edits[0].Op == controller.OpMove: // at every node, so that the rows of what moves can be found
 	case q.Op != controller.OpApply || outcome != audit.OutcomeDone || q.audited: // only the owner audits each edit of a forwarded batch
 		return audit.AuditChanges(r.auditRow(ctx, who, q, outcome))
 	}

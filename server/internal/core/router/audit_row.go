@@ -102,13 +102,16 @@ func (r *Router) auditWhat(q *Request) string {
 		return redact.Arguments(schema, q.Name, q.Arguments)
 	case controller.OpCreate:
 		what := "kind " + q.Kind
+		if q.edit != nil && !q.edit.Restores.IsZero() {
+			what = audit.Restored + what
+		}
 		schema = nil
 		if k, known := r.Kinds[q.Kind]; known {
 			schema = k.Schema
 		}
 		return what + redact.Settings(schema, q.Arguments)
 	case controller.OpMove:
-		return "to " + q.edit.To.String()
+		return audit.MovedTo + q.edit.To.String()
 	case controller.OpRemove:
 		if q.Below {
 			return "with everything below it"

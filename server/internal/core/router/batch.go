@@ -155,15 +155,17 @@ func (b *batch) create(ctx context.Context, request *Request, e *Edit) error {
 		b.schemas[p.Schema.Hash] = true
 		b.changes = append(b.changes, store.PutSchema{Schema: p.Schema})
 	}
-	b.changes = append(b.changes, store.Create{
-		ID: r.Commits.NewID(), Path: e.Path, Label: label, Schema: p.Schema.Hash, Settings: toSettings(p.Settings),
-	})
+	id := e.Restores
+	if id.IsZero() {
+		id = r.Commits.NewID()
+	}
+	b.changes = append(b.changes, store.Create{ID: id, Path: e.Path, Label: label, Schema: p.Schema.Hash, Settings: toSettings(p.Settings)})
 	if len(e.Tags) > 0 || e.Location != nil {
 		b.changes = append(b.changes, store.Move{Target: store.At(e.Path), Tags: &e.Tags, Location: e.Location})
 	}
 
 	b.deferDone(p)
-	b.staged.create(p, label)
+	b.staged.create(p, id, label)
 	b.rights.touched(e.Path, e.Kind)
 	return nil
 }
@@ -185,7 +187,7 @@ func (b *batch) runDone() {
 
 // change validates and stages a change to a context's settings, label, position or tags.
 func (b *batch) change(ctx context.Context, request *Request, e *Edit) error {
-	c, err := b.router.Look(b.who, request.Op.String(), request.address())
+	c, err := b.lookOrMakeFolder(ctx, request)
 	if err != nil {
 		return err
 	}
@@ -273,7 +275,7 @@ func checkRevision(c *tree.Context, revision model.Revision) error {
 
 // remove validates and stages the removal of a context.
 func (b *batch) remove(ctx context.Context, request *Request) error {
-	c, err := b.router.Look(b.who, request.Op.String(), request.address())
+	c, err := b.lookOrMakeFolder(ctx, request)
 	if err != nil {
 		return err
 	}

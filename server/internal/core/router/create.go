@@ -84,6 +84,9 @@ func (r *Router) proposeCreate(ctx context.Context, who access.Principal, q *Req
 	if err := isolation.Admit(p, r.Kinds); err != nil {
 		return nil, err
 	}
+	if q.edit != nil {
+		p.Restores = q.edit.Restores
+	}
 	if q.edit == nil || len(q.edit.StandIns) == 0 {
 		return p, r.checkProposal(ctx, &kind, p)
 	}
@@ -180,7 +183,7 @@ func (r *Router) checkPlace(path model.Path, manager model.ContextID) error {
 			continue
 		}
 		kind, known := r.Kinds[c.Schema.Kind]
-		isManager := manager != model.ContextID{} && c.ID == manager // what a batch creates has no ID yet
+		isManager := manager != model.ContextID{} && c.ID == manager
 		if !known || kind.Whole && !isManager {
 			return model.Errorf(model.KindUnsupported, "%s creates the contexts below it by itself", above)
 		}

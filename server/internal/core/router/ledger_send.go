@@ -181,6 +181,9 @@ func (l *requestQueue) loadForResend(ctx context.Context, row *store.Ledger) (ac
 		return who, Request{}, err
 	}
 	q, err := l.decodeRequest(ctx, row)
+	if err == nil && l.router.Obsolete != nil {
+		err = l.router.Obsolete(ctx, &q)
+	}
 	return who, q, err
 }
 

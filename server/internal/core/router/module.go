@@ -40,7 +40,7 @@ func New(cfg Config) *Router {
 		senders:   cfg.Auth.Senders,
 		siteMoves: new(siteMoves),
 
-		node: cfg.Name, tree: cfg.Tree, policies: cfg.Auth.Policies, rules: cfg.Auth.Policies, Kinds: cfg.Kinds, part: cfg.Part,
+		node: cfg.Name, tree: cfg.Tree, subjects: cfg.Subjects, policies: cfg.Auth.Policies, rules: cfg.Auth.Policies, Kinds: cfg.Kinds, part: cfg.Part,
 		Commits: cfg.Commits, pulse: cfg.Commits.Pulse, Now: cfg.Now, audit: cfg.Audit, log: cfg.Log.Named("router"), sealer: cfg.Sealer,
 		gate: cfg.Gate, authors: cfg.Authors, locks: &requestLocks{}, followUps: newFollowUps(),
 	}

@@ -22,11 +22,14 @@ func (b *batch) move(ctx context.Context, request *Request, e *Edit) error {
 	}
 
 	mounts := r.mountsWithin(e.Path)
-	if _, err := r.Look(b.who, request.Op.String(), request.address()); err != nil && len(mounts) == 0 {
-		return b.noContext(e.Path, err)
+	c, err := r.Look(b.who, request.Op.String(), request.address())
+	if len(mounts) == 0 {
+		if c, err = b.lookOrMakeFolder(ctx, request); err != nil {
+			return b.noContext(e.Path, err)
+		}
 	}
 
-	b.moved = &references.Move{From: e.Path, To: e.To, Contexts: []model.Path{e.Path}}
+	b.moved = &references.Move{From: e.Path, To: e.To, Contexts: []model.Path{e.Path}, LeavesPast: len(b.base.subjects.RemovedBelow(e.Path)) > 0}
 	var own []tree.Context
 	r.tree.Walk(e.Path, nil, func(c *tree.Context) bool {
 		b.moved.Contexts = append(b.moved.Contexts, c.Path)
@@ -36,12 +39,11 @@ func (b *batch) move(ctx context.Context, request *Request, e *Edit) error {
 		return true
 	})
 
-	hasOwnRoot := len(own) > 0 && own[0].Path == e.Path
-	var err error
-	if len(mounts) == 0 || hasOwnRoot {
-		err = b.moveContext(ctx, request, own)
-	} else {
+	switch hasOwnRoot := len(own) > 0 && own[0].Path == e.Path; {
+	case len(mounts) > 0 && !hasOwnRoot:
 		err = b.checkMountsOnly(request, own)
+	case err == nil:
+		err = b.moveContext(ctx, request, &c, own)
 	}
 	if err != nil || b.remote {
 		return err
@@ -54,25 +56,21 @@ func (b *batch) move(ctx context.Context, request *Request, e *Edit) error {
 }
 
 // moveContext validates the move of a context, with the node's own contexts at and below its path.
-func (b *batch) moveContext(ctx context.Context, request *Request, own []tree.Context) error {
+func (b *batch) moveContext(ctx context.Context, request *Request, c *tree.Context, own []tree.Context) error {
 	r, to := b.router, b.moved.To
-	c, err := r.Look(b.who, request.Op.String(), request.address())
-	if err != nil {
+	if err := r.mayRemove(b.who, request, c); err != nil {
 		return err
 	}
-	if err := r.mayRemove(b.who, request, &c); err != nil {
-		return err
-	}
-	if err := r.checkDestination(b.who, &c, to); err != nil || b.remote {
+	if err := r.checkDestination(b.who, c, to); err != nil || b.remote {
 		return err
 	}
 	if err := isolation.AdmitMove(r.tree, c.Path, to); err != nil {
 		return err
 	}
-	if err := checkRevision(&c, request.Expected); err != nil {
+	if err := checkRevision(c, request.Expected); err != nil {
 		return err
 	}
-	if _, part := r.part(&c); part {
+	if _, part := r.part(c); part {
 		return model.Errorf(model.KindUnsupported, "it is part of a device, and moves only with it")
 	}
 
@@ -84,7 +82,7 @@ func (b *batch) moveContext(ctx context.Context, request *Request, own []tree.Co
 			return err
 		}
 	}
-	b.changes = append(b.changes, store.Move{Target: controller.Target(&c), Path: to, Expected: request.Expected})
+	b.changes = append(b.changes, store.Move{Target: controller.Target(c), Path: to, Expected: request.Expected})
 	return nil
 }
 

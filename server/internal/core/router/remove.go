@@ -12,29 +12,23 @@ import (
 
 // remove removes a context, and with Below its subtree.
 func (r *Router) remove(ctx context.Context, who access.Principal, q *Request) (Response, error) {
-	c, err := r.Look(who, q.Op.String(), q.address())
-	if err != nil {
+	b := newBatch(r, who, q, r.Forward.Mounted(q.Path))
+	before, _ := r.tree.Lookup(q.Path)
+	if err := b.remove(ctx, q); err != nil {
 		return Response{}, err
 	}
-	if err := r.mayRemove(who, q, &c); err != nil {
-		return Response{}, err
-	}
-	if !controller.Own(&c) {
-		return r.forwardAndWait(ctx, who, q, func(*Response) bool { return !r.hasID(q.Path, c.ID) })
+	if b.remote {
+		return r.forwardAndWait(ctx, who, q, func(*Response) bool {
+			return !r.hasID(q.Path, before.ID) && (before.Schema != nil || !r.hasBelow(q.Path))
+		})
 	}
 
-	planned, err := r.proposeRemove(ctx, who, q, &c)
-	if err != nil {
-		return Response{}, err
-	}
-	result, err := r.commitRequest(ctx, who, q, withAlso(planned.also, planned.change), nil)
+	result, err := r.commitRequest(ctx, who, q, withAlso(b.also, b.changes...), nil)
 	if err != nil {
 		return Response{}, err
 	}
 	if !result.Replayed { // a retry must not affect a context that was created at the path since
-		for _, f := range planned.done {
-			f()
-		}
+		b.runDone()
 	}
 	return Response{Mirrored: true, Change: result.Change}, nil
 }

@@ -101,6 +101,9 @@ type Edit struct {
 	Rights bool
 	// Undo is what Changes.Prepare has noted for Changes.Record.
 	Undo any
+	// Restores is the ID that a new context had before it was removed, and gets again (OpCreate). Only
+	// Changes.Prepare sets it.
+	Restores model.ContextID
 	// StandIns are placeholders for the missing secrets of a new context. They are used to validate
 	// it, and are not stored (OpCreate).
 	StandIns []model.Argument

@@ -14,6 +14,7 @@ import (
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/runas"
 	"banyan/server/internal/core/senders"
+	"banyan/server/internal/core/subjects"
 	"banyan/tree"
 
 	"github.com/hashicorp/go-hclog"
@@ -45,6 +46,7 @@ type rights interface {
 type Router struct {
 	node      string
 	tree      controller.View
+	subjects  *subjects.Index
 	policies  rights
 	rules     *auth.Policies // the users and roles behind the rights
 	siteMoves *siteMoves
@@ -70,6 +72,10 @@ type Router struct {
 	Changes Changes
 	// Tunnels is optional.
 	Tunnels Tunnels
+	// Dependants is optional.
+	Dependants Dependants
+	// Obsolete returns an error for a queued request that must no longer be sent. It is optional.
+	Obsolete func(context.Context, *Request) error
 	// Warners add their warnings to a dry run.
 	Warners []Warner
 	// RecordAlert writes events of a context to the alert log.

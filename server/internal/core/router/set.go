@@ -134,7 +134,7 @@ func (r *Router) commitRequest(ctx context.Context, who access.Principal, q *Req
 	}
 	commit.Conditions = q.Relied
 	queueChanges := r.Ledger.rowChanges(q, model.FateDone, nil)
-	commit.Changes = slices.Concat(r.auditRows(ctx, who, q, audit.OutcomeDone), changes, queueChanges)
+	commit.Changes = slices.Concat(r.auditRows(ctx, who, q, audit.OutcomeDone), r.removeDependants(ctx, who, q, changes), changes, queueChanges)
 	r.stopAt(q, "started")
 	result, err := r.commitRecorded(ctx, who, q, commit)
 	if err == nil && !result.Replayed {

@@ -76,8 +76,8 @@ func (s *staged) walkCreated(at model.Path, descend func(model.Path) bool, visit
 }
 
 // create stages a new context. Like the tree, it omits the values of secret settings.
-func (s *staged) create(p *controller.Proposal, label string) {
-	c := &tree.Context{Path: p.Path, Label: label, Schema: p.Schema}
+func (s *staged) create(p *controller.Proposal, id model.ContextID, label string) {
+	c := &tree.Context{ID: id, Path: p.Path, Label: label, Schema: p.Schema}
 	c.Settings = settingsAfter(c, p.Settings)
 	s.put[p.Path], s.created[p.Path] = c, true
 	for at := p.Path; !at.IsRoot() && !s.listed[at]; at = at.Parent() {

@@ -20,7 +20,9 @@ import (
 // subjects.
 type Index struct {
 	kinds Kinds
-	tree  *tree.Tree // only for transitions; nil until Attach
+	tree  *tree.Tree // only for the past; nil until Attach
+
+	Handovers Handovers // set before the node runs; may be nil
 
 	mu      sync.RWMutex // guards the rest
 	entries map[model.Path]*entry
@@ -130,7 +132,8 @@ func (x *Index) Windows() (paths []model.Path) {
 // Observes reports whether the index needs the contexts of a kind.
 func (x *Index) Observes(kind string) bool {
 	traits := &x.Declared(kind).Traits
-	return access.HasSubject(kind) || traits.OptionalParts || traits.HoldsAddresses() || kind == kindMount
+	hasIndexedTrait := traits.OptionalParts || traits.HoldsAddresses()
+	return hasIndexedTrait || access.HasSubject(kind) || kind == kindMount
 }
 
 // Put records a context that was created or changed.

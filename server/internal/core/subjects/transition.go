@@ -15,9 +15,10 @@ const EventPrefix = "alert_"
 
 // Fields of a transition that say what it is about, as paths of its owner.
 const (
-	FieldSubject = "subject"
-	FieldSites   = "sites" // of link-down: the mount points, separated by commas
-	FieldNamed   = "named" // further contexts in its message, separated by commas
+	FieldDefinition = "definition"
+	FieldSubject    = "subject"
+	FieldSites      = "sites" // of link-down: the mount points, separated by commas
+	FieldNamed      = "named" // further contexts in its message, separated by commas
 	// FieldAnchor finds the subject after a move: the ID of its device, followed by its path below that.
 	FieldAnchor = "anchor"
 	FieldText   = "text"
@@ -36,7 +37,7 @@ const anyKey = "/0000000000000000"
 
 // AlertOf returns the alert that a transition belongs to. Exactly those who may see the alert may
 // see the event. An event without fields, as used for counting, represents all alerts of the
-// definition. If the subject has moved, the event is hidden when either path is. Do not call this
+// definition. If its device has moved, the event is judged by the present path. Do not call this
 // during a walk.
 func (x *Index) AlertOf(definition model.Path, e *model.KeptEvent) access.Entity {
 	if x == nil {
@@ -58,23 +59,29 @@ func (x *Index) AlertOf(definition model.Path, e *model.KeptEvent) access.Entity
 			text = f.Value.Text()
 		}
 	}
-	places := x.placesOf(anchor) // it calls the tree, which must not wait for this lock's readers
-
 	x.mu.RLock()
-	defer x.mu.RUnlock()
 	root := x.rootOf(definition, cmp.Or(x.entries[definition], &entry{owner: e.Origin}))
-	if subject == "" {
+	x.mu.RUnlock()
+
+	now := x.follow(root, below(root, subject), anchor) // it calls the tree, which must not wait for this lock's readers
+	if subject == "" || now.isLost && root.IsRoot() {
 		return access.EveryAlert(definition, root)
 	}
+	x.mu.RLock()
+	defer x.mu.RUnlock()
 
 	s := x.alert(root, definition, subject, sites, named)
 	if target, names := targetIn(root, strings.TrimPrefix(e.Name, EventPrefix), text); names {
 		s.Named = append(s.Named, target)
 	}
-	if i := slices.IndexFunc(places, root.Contains); i >= 0 && !slices.Contains(places, s.Path) {
-		moved := s
-		moved.Path = places[i]
-		s.Quotes = []access.Entity{entityOf(definition, moved)}
+	s.Path = now.translate(s.Path)
+	for i, path := range s.Named {
+		s.Named[i] = now.translate(path)
+	}
+	if !root.Contains(s.Path) { // it was handed over, and is judged like an alert of its new node
+		name, _ := root.Below(definition)
+		s.Root = x.rootOf(s.Path, &now.owner)
+		definition = below(s.Root, name.String())
 	}
 	return entityOf(definition, s)
 }
@@ -85,26 +92,68 @@ func Anchor(c *tree.Context, subject model.Path) string {
 	return c.ID.String() + " " + rest.String()
 }
 
-// placesOf returns where the subject with an anchor is now, or was when it was removed.
-func (x *Index) placesOf(anchor string) (places []model.Path) {
-	text, rest, _ := strings.Cut(anchor, " ")
-	if text == "" || x.tree == nil {
-		return nil
+// Follow returns the present path of a transition's subject, or its last one if its device was removed. root
+// is where the alert's owner has its tree. Do not call this during a walk.
+func (x *Index) Follow(root, subject model.Path, anchor string) (_ model.Path, removed bool) {
+	now := x.follow(root, subject, anchor)
+	return now.translate(subject), now.removed
+}
+
+// SubjectOf is Follow for the event that has raised an alert, or acknowledged it. The event's fields hold the
+// owner's paths, while at is the path of its definition here. The prefix by which the definition's two paths
+// differ is the owner's root.
+func (x *Index) SubjectOf(at string, field func(name string) string) (_ model.Path, removed bool) {
+	root := model.Root
+	if prefix, found := strings.CutSuffix(at, field(FieldDefinition)); found {
+		root = below(model.Root, prefix)
 	}
+	return x.Follow(root, below(root, field(FieldSubject)), field(FieldAnchor))
+}
+
+// journey says where the device of a transition was then, and where it is now.
+type journey struct {
+	from, to model.Path
+	owner    entry
+	removed  bool
+	isLost   bool // the device is gone, and nothing tells where it was last
+}
+
+func (j *journey) translate(path model.Path) model.Path {
+	if rest, inside := j.from.Below(path); inside && j.from != j.to {
+		return below(j.to, rest.String())
+	}
+	return path
+}
+
+func (x *Index) follow(root, subject model.Path, anchor string) (j journey) {
+	text, rest, _ := strings.Cut(anchor, " ")
 	id, err := model.ParseContextID(text)
-	if err != nil {
-		return nil
+	if err != nil || x == nil || x.tree == nil {
+		return j
+	}
+	j.from = below(model.Root, strings.TrimSuffix(subject.String(), strings.TrimSuffix(rest, "/")))
+	j.to = j.from
+
+	paths := x.tree.ByID(id)
+	if len(paths) > 0 {
+		if i := slices.IndexFunc(paths, root.Contains); i >= 0 && !slices.Contains(paths, j.from) {
+			j.to = paths[i]
+		}
+		return j
+	}
+	place, known := x.LastPlace(id)
+	if tombstone, removed := x.tree.Removed(id); !known && removed && !tombstone.Withdrawn && !root.IsRoot() {
+		place, known = Place{Path: tombstone.Path, Removed: true}, true // an export can begin below the folder of devices
+	}
+	if !known {
+		j.isLost, j.removed = true, root.IsRoot()
+		return j
 	}
 
-	if places = x.tree.ByID(id); len(places) == 0 {
-		if tombstone, removed := x.tree.Removed(id); removed && !tombstone.Withdrawn {
-			places = []model.Path{tombstone.Path}
-		}
-	}
-	for i := range places {
-		places[i] = below(places[i], rest)
-	}
-	return places
+	j.to, j.removed = place.Path, place.Removed
+	heir, _ := x.tree.Lookup(j.to)
+	j.owner = entry{owner: OwnerOf(&heir).Node, hops: len(heir.Route)}
+	return j
 }
 
 // windowIn returns the window that the text of a transition names.

@@ -96,10 +96,10 @@ func (c *Census) valueOf(class *model.EventClass, filter *Filter) string {
 // ownerOf returns the name of the node that owns a context.
 func (c *Census) ownerOf(id model.ContextID) string {
 	paths := c.Node.Tree.ByID(id)
-	if len(paths) == 0 {
+	if len(paths) == 0 && id.Node != c.Node.ID {
 		return GoneContext
 	}
-	if at, exists := c.Node.Tree.Lookup(paths[0]); exists && len(at.Route) > 0 {
+	if at, exists := c.Node.Tree.Lookup(cmp.Or(paths...)); exists && len(at.Route) > 0 {
 		return at.Route[len(at.Route)-1].Name
 	}
 	return c.Node.Name

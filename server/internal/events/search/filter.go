@@ -13,6 +13,7 @@ import (
 	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/events/eventrecorder"
 	"banyan/store/eventlog"
+	"banyan/tree"
 )
 
 // Filter selects the events that a user asks for and may see.
@@ -33,6 +34,7 @@ type Places struct {
 	visible []string
 	all     []model.Path // visible or not
 	kind    string
+	removed bool // the paths are the last ones of a context that is gone
 }
 
 // ParseFilter parses the part of a filter that does not depend on the caller.
@@ -141,28 +143,45 @@ func (f *Filter) countedPath(id model.ContextID) string {
 	return ""
 }
 
-// placesOf finds a context. Rights on a removed one can no longer be determined, so only
-// administrators of the log see its events.
+// IsRemoved reports whether an event's context no longer exists.
+func (f *Filter) IsRemoved(e *model.KeptEvent) bool { return f.placesOf(e.Context).removed }
+
+// SeesRemoved reports whether the caller sees a removed device or part in the filter's subtree.
+func (f *Filter) SeesRemoved() bool {
+	return slices.ContainsFunc(f.Node.Subjects.RemovedBelow(f.Below), func(gone tree.Tombstone) bool { return len(f.placesOf(gone.ID).visible) > 0 })
+}
+
+// placesOf finds a context. A removed device is at its last path. Rights on any other removed context can no
+// longer be determined, so only administrators of the log see its events.
 func (f *Filter) placesOf(id model.ContextID) (found Places) {
 	if found, known := f.Seen[id]; known {
 		return found
 	}
-	tree, decider := f.Node.Tree, f.Node.Router.Decider()
-	paths := tree.ByID(id)
-	for _, path := range paths {
-		c, exists := tree.Lookup(path)
-		if !exists || !f.Below.Contains(path) {
-			continue
+	may := func(path model.Path, kind string, need model.Right) bool {
+		return f.Node.Router.Decide(f.Who, access.Entity{Path: path, Kind: kind}, need, false).Allowed
+	}
+	add := func(path model.Path, kind string) {
+		if !f.Below.Contains(path) {
+			return
 		}
-		if controller.Sees(decider, f.Who, &c) {
+		if may(path, kind, model.RightView) {
 			found.visible = append(found.visible, path.String())
 		}
-		found.all = append(found.all, path)
-		found.kind = c.Schema.Kind
+		found.all, found.kind = append(found.all, path), kind
 	}
-	if len(paths) == 0 && f.Below.IsRoot() && !f.Node.Withdrawn(id) {
-		entity := access.Entity{Path: controller.EventsPath, Kind: controller.KindEvents}
-		if decider.Decide(access.Question{Principal: f.Who, Entity: entity, Need: model.RightAdminister}).Allowed {
+
+	paths := f.Node.Tree.ByID(id)
+	for _, path := range paths {
+		if c, exists := f.Node.Tree.Lookup(path); exists {
+			add(path, c.Schema.Kind)
+		}
+	}
+	if len(paths) == 0 && !f.Node.Withdrawn(id) {
+		last, known := f.Node.Subjects.LastPlace(id)
+		found.removed = last.Removed || !known
+		if known {
+			add(last.Path, last.Kind)
+		} else if f.Below.IsRoot() && may(controller.EventsPath, controller.KindEvents, model.RightAdminister) {
 			found.visible = []string{GoneContext}
 		}
 	}

@@ -118,6 +118,7 @@ func (s *Query) Missing(ctx context.Context, r *Responses, events []model.KeptEv
 		}
 		return true
 	})
+	s.addFormerOwners(found, r)
 	for i := range unsure {
 		u := &unsure[i]
 		if !slices.ContainsFunc(r.Mounts, func(m *Mount) bool { return m.outcomeOf(u.Node) == SearchAnswered && m.ownerOf(u.id) == u.Node }) {
@@ -125,6 +126,26 @@ func (s *Query) Missing(ctx context.Context, r *Responses, events []model.KeptEv
 		}
 	}
 	return s.Dated(ctx, found.Named, events, r.Here == SearchAnswered || r.Here == searchDamaged), found.More(r.Mounts)
+}
+
+// addFormerOwners records the nodes that did not answer for the devices that they have handed over.
+func (s *Query) addFormerOwners(found *MissingNodes, r *Responses) {
+	for _, m := range r.Mounts {
+		for _, path := range m.former {
+			c, there := s.Node.Tree.Lookup(path)
+			for !there && path != m.Point.Path {
+				path = path.Parent()
+				c, there = s.Node.Tree.Lookup(path)
+			}
+			if len(c.Route) == 0 {
+				continue
+			}
+			owner := c.Route[len(c.Route)-1]
+			if outcome := m.outcomeOf(owner.Node); outcome != SearchAnswered && outcome != 0 {
+				s.addMissing(found, r, c.Route, MissingNode{Hop: owner, path: s.Below, over: m, Outcome: outcome})
+			}
+		}
+	}
 }
 
 // addMissing records the nodes missing for one context: its owner, and the nodes on its route that

@@ -39,6 +39,7 @@ type Mount struct {
 	widened  bool                             // terms were withheld, so its answers match more than was asked for
 	onlyName string                           // if set, only events of this name are requested
 	outages  []eventrecorder.Outage           // as the peer has reported them
+	former   []model.Path                     // where devices were below the mount that were handed over to the searched subtree
 
 	Outcome linkv1.SearchOutcome                  // how the peer answered
 	Nodes   map[model.NodeID]linkv1.SearchOutcome // how the nodes behind it answered, according to the peer
@@ -159,12 +160,25 @@ func (m *Mount) ownerOf(id model.ContextID) model.NodeID {
 				owner = c.Route[len(c.Route)-1].Node
 			}
 		}
+		if m.hadContext(id) {
+			owner = id.Node
+		}
 		if len(m.owned) >= maxOwned {
 			clear(m.owned)
 		}
 		m.owned[id] = owner
 	}
 	return owner
+}
+
+// hadContext reports whether a context that is gone was below the mount.
+func (m *Mount) hadContext(id model.ContextID) bool {
+	node := m.search.Node
+	if tombstone, _ := node.Tree.Removed(id); !m.Point.Path.Contains(tombstone.Path) || len(node.Tree.ByID(id)) > 0 {
+		return false
+	}
+	_, known := node.Subjects.LastPlace(id)
+	return known
 }
 
 // mayShowEvents reports whether the caller may see any events of a context. That includes hidden
@@ -183,7 +197,7 @@ func (m *Mount) Request() *linkv1.SearchRequest {
 		Principal: s.Principal, Export: p.Export, Log: linkv1.EventLog(s.Log.Of), Severity: uint32(s.Least), Source: s.Source, Name: cmp.Or(m.onlyName, s.Name), Text: s.Text, Where: s.Where,
 		Called: model.Root.String(), From: int64(s.From), Until: int64(s.Until), Newest: s.Newest, Bytes: uint32(s.share), Anywhere: s.Words.IsAnywhere(),
 	}
-	at := s.narrowed(deeper(p.Path, s.Below))
+	at := m.askedPath()
 	below, _ := p.Path.Below(at)
 	q.Path = below.String()
 	if s.NamesPath { // otherwise the peer need not learn our paths
@@ -192,13 +206,31 @@ func (m *Mount) Request() *linkv1.SearchRequest {
 	for _, id := range append(slices.Clone(s.Asked), s.Node.ID) {
 		q.Asked = append(q.Asked, id[:])
 	}
-	if m.foreign {
+	if m.foreign || s.NamesPath && len(m.former) > 0 { // the former owner does not know the present path
 		m.widened = m.withholdTerms(q)
 	}
 	if s.Decider != nil && !s.Decider.CoversBelow(s.Who, p.Path, model.RightView) {
 		q.Principal = m.restricted(q.GetPrincipal())
 	}
 	return q
+}
+
+// askedPath returns the deepest path below the mount that contains everything that the search is for.
+func (m *Mount) askedPath() model.Path {
+	s, paths := m.search, m.former
+	if len(paths) == 0 || s.overlaps(m.Point.Path) {
+		paths = append(slices.Clip(paths), s.narrowed(deeper(m.Point.Path, s.Below)))
+	}
+	at := paths[0]
+	for slices.ContainsFunc(paths, func(path model.Path) bool { return !at.Contains(path) }) {
+		at = at.Parent()
+	}
+	return at
+}
+
+// overlaps reports whether the caller may see something of the searched subtree below a mount point.
+func (s *Query) overlaps(point model.Path) bool {
+	return (s.Below.Contains(point) || point.Contains(s.Below)) && s.Reaches(point)
 }
 
 // restricted marks a caller from whom a part of the mount is hidden, so that no outdated node is asked.
@@ -260,10 +292,27 @@ func (s *Query) Calls(path model.Path) model.Path {
 	return called
 }
 
-// Over returns the part of the search that goes through one mount.
-func (s *Query) Over(hub SearchedHub, point router.MountPoint, owners *Owners) *Mount {
-	return &Mount{
-		Hub: hub, search: s, Point: point, owners: owners, sight: s.Sight(deeper(point.Path, s.Below)),
-		owned: map[model.ContextID]model.NodeID{}, foreign: s.isForeignTo(point.Path),
+// Over returns the part of the search that goes through one mount, or nil if nothing there concerns it. former
+// are the paths that the devices of the searched subtree had before they were handed over.
+func (s *Query) Over(hub SearchedHub, point router.MountPoint, owners *Owners, former []model.Path) *Mount {
+	m := &Mount{Hub: hub, search: s, Point: point, owners: owners, owned: map[model.ContextID]model.NodeID{}}
+	m.former = slices.DeleteFunc(slices.Clone(former), func(path model.Path) bool { return !point.Path.Contains(path) })
+	switch {
+	case len(m.former) > 0:
+		m.sight = s.Sight(s.Below)
+	case s.overlaps(point.Path):
+		m.sight = s.Sight(deeper(point.Path, s.Below))
+	default:
+		return nil
 	}
+	m.foreign = s.isForeignTo(point.Path)
+	return m
+}
+
+// FormerPaths returns the argument for Over. Only the node's own users follow handovers.
+func (s *Query) FormerPaths() []model.Path {
+	if s.Gathered != nil {
+		return nil
+	}
+	return s.Node.Subjects.FormerPaths(s.Below, s.Reaches)
 }

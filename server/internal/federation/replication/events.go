@@ -53,6 +53,7 @@ type EventExport struct {
 	version  model.Version
 	view     *subscription.View
 	selected *access.Selection
+	byKind   bool // it selects or hides something by its kind
 
 	Owners search.Owners
 
@@ -79,6 +80,7 @@ func (x *eventExports) Of(link, name string) (*EventExport, error) {
 		return nil, err
 	}
 	e := &EventExport{version: c.Version, view: view, selected: selected}
+	e.byKind = c.SettingNamed(links.SettingKinds).Text()+c.SettingNamed(links.SettingExceptKinds).Text()+c.SettingNamed(links.SettingHide).Text() != ""
 	e.Owners = search.Owners{Tree: x.replication.Tree, Below: view.Root, Self: x.replication.Self.Node, Sets: &x.sets, Counts: func(c *tree.Context) bool {
 		return e.sends(c) // do not ask the view, which would call the tree during a walk
 	}}
@@ -244,7 +246,7 @@ func (t *eventFilter) allows(e *model.KeptEvent) bool {
 	}
 	c, known := t.seen[e.Context]
 	if !known {
-		if c = t.shownContext(e.Context); c == nil && t.copied {
+		if c = t.shownContext(e.Context); c == nil && (t.copied || t.findsRemoved(e.Context)) {
 			c = t.removedContext(e.Context)
 		}
 		t.seen[e.Context] = c
@@ -283,6 +285,18 @@ func (t *eventFilter) shownContext(id model.ContextID) *tree.Context {
 		return &all[0]
 	}
 	return nil
+}
+
+// findsRemoved reports whether a search includes the events of a context that is not shown. It does for a removed
+// device or part, unless the export selects by kind and a restart has lost the kind.
+func (t *eventFilter) findsRemoved(id model.ContextID) bool {
+	in := t.exports.replication
+	tombstone, _ := in.Tree.Removed(id)
+	if len(in.Tree.ByID(id)) > 0 || !t.within.Contains(tombstone.Path) || tombstone.Kind == "" && t.export.byKind {
+		return false
+	}
+	_, known := in.Config.Subjects.LastPlace(id)
+	return known
 }
 
 // removedContext rebuilds a removed context from its tombstone, so that its earlier events can

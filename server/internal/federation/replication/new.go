@@ -34,15 +34,16 @@ func New(l *links.Links, logs *eventrecorder.Logs, searcher *search.Searcher) *R
 // Search returns the mounts that may have matching, visible events. It skips nodes that the search
 // has already passed through.
 func (l *Replication) Search(s *search.Query) (mounts []*search.Mount) {
+	former := s.FormerPaths()
 	for _, p := range l.AllMounts() {
+		m := s.Over(l.Hub, p.MountPoint, &p.Owners, former)
 		link, exists := l.LinkNamed(p.Link)
-		overlaps := s.Below.Contains(p.Path) || p.Path.Contains(s.Below)
-		if !exists || !overlaps || !s.Reaches(p.Path) {
+		if m == nil || !exists {
 			continue
 		}
 		peer, err := model.ParseNodeID(link.SettingNamed(links.SettingPeer).Text())
 		if err == nil && !slices.Contains(s.Asked, peer) {
-			mounts = append(mounts, s.Over(l.Hub, p.MountPoint, &p.Owners))
+			mounts = append(mounts, m)
 		}
 	}
 	return mounts

@@ -133,6 +133,9 @@ func (c *consumerSight) Holds(e *model.KeptEvent) bool {
 		for _, at := range c.filter.shownContexts(e.Context) {
 			paths = append(paths, c.Calls(at.Path).String())
 		}
+		if removed := c.filter.seen[e.Context]; len(paths) == 0 && removed != nil {
+			paths = append(paths, c.Calls(removed.Path).String())
+		}
 		c.callerPaths[e.Context] = paths
 	}
 	subject := &condition.Subject{KeptEvent: e, Shown: router.Unreferred}

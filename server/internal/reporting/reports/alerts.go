@@ -7,7 +7,6 @@ import (
 	"math"
 	"slices"
 	"sort"
-	"strings"
 	"time"
 
 	"banyan/model"
@@ -87,16 +86,10 @@ func (r *run) occurrences(ctx context.Context) ([]*occurrence, error) {
 	return slices.Collect(maps.Values(raised)), nil
 }
 
-// occurrenceOf returns nil for an alert outside the period or the selected paths. The event's fields
-// hold paths at the owner, while the event's own path is that of the definition as mounted here. The
-// prefix by which the two definition paths differ is therefore the owner's root.
+// occurrenceOf returns nil for an alert outside the period or the selected paths.
 func (r *run) occurrenceOf(e *apiv1.Event) *occurrence {
 	at, _ := model.ParseTime(cmp.Or(e.GetTime(), e.GetCommitted()))
-	root, found := strings.CutSuffix(e.GetPath(), eventField(e, "definition"))
-	if !found {
-		root = ""
-	}
-	subject, _ := model.ParsePath(root + eventField(e, "subject"))
+	subject, _ := r.cfg.Subjects.SubjectOf(e.GetPath(), func(name string) string { return eventField(e, name) })
 	if !r.covers(subject) || at.Std().Before(r.period.From) || !at.Std().Before(r.period.Until) {
 		return nil
 	}

@@ -154,7 +154,7 @@ func (a *API) readChange(who access.Principal, e *router.Edit, wire *apiv1.Chang
 	if err := e.Tags.Check(); err != nil {
 		return err
 	}
-	c, err := a.Router.Look(who, "set", model.Address{Path: e.Path})
+	c, err := a.Router.LookToEdit(who, "set", e.Path)
 	if err != nil {
 		return err
 	}

@@ -66,10 +66,10 @@ func (a *API) eventFilter(who access.Principal, q *apiv1.EventFilter) (*search.F
 	if err != nil {
 		return nil, err
 	}
-	if !f.Below.IsRoot() && !a.seesAny(who, f.Below) {
+	f.Node, f.Who = a.node.Searcher, who
+	if !f.Below.IsRoot() && !a.seesAny(who, f.Below) && !f.SeesRemoved() {
 		return nil, access.NotFound("read events", model.Address{Path: f.Below})
 	}
-	f.Node, f.Who = a.node.Searcher, who
 	return f, nil
 }
 
@@ -118,7 +118,7 @@ func eventMessages(f *search.Filter, events []model.KeptEvent) []*apiv1.Event {
 		m := &apiv1.Event{
 			Key: strconv.FormatInt(int64(e.Key), 10), Node: e.Origin.String(), Position: e.Position.String(), Path: f.PathOf(e), Time: e.Time.String(),
 			Committed: e.Committed.String(), Source: e.Source, Name: e.Name, Severity: e.Severity.String(), Message: e.Message, Raw: e.Raw, Count: e.Count,
-			First: e.First.String(), Last: e.Last.String(),
+			First: e.First.String(), Last: e.Last.String(), Removed: f.IsRemoved(e),
 		}
 		if m.GetPath() == search.GoneContext {
 			m.Path = ""

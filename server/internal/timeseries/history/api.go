@@ -14,6 +14,7 @@ import (
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
+	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/server/internal/timeseries/history/archive/codec"
 	"banyan/tree"
@@ -83,7 +84,7 @@ func (h *History) History(ctx context.Context, wire *apiv1.HistoryRequest) (*api
 		return nil, model.Errorf(model.KindInvalid, "values of type %s have no rollups: leave out the step", v.Type)
 	}
 
-	q.Recent = true
+	q.Recent, q.Earlier = true, wire.GetEarlier()
 	series, err := h.fetchPage(ctx, who, q, controller.Own(&c))
 	if err != nil {
 		return nil, err
@@ -93,6 +94,10 @@ func (h *History) History(ctx context.Context, wire *apiv1.HistoryRequest) (*api
 	out := &apiv1.HistoryResponse{
 		Type: s.Type.String(), Corrected: s.Corrected, Unit: v.Unit, Recording: s.Recording, Next: timeText(s.Next), Warnings: s.warnings(q),
 		SamplesFrom: timeText(s.SamplesFrom), KeptFrom: timeText(s.KeptFrom), Removed: s.Removed, Copy: s.Copied, Partial: s.Partial,
+	}
+
+	if _, isApart := subjects.KeptApart(h.cfg.Tree, c.Path); isApart && !q.Earlier && s.hasHoles(q.From[0]) {
+		out.Warnings = append(out.Warnings, "an earlier device was at this path, and its history is kept apart; `banyan history join` continues it")
 	}
 
 	switch {

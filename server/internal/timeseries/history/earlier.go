@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"banyan/model"
+	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/server/internal/timeseries/history/archive/codec"
 )
@@ -18,7 +19,7 @@ const handoverMargin = archive.Hour / 6
 // only coarser rollups than the answer, it returns the step with which to ask again, and otherwise 0.
 func (r *resolver) addEarlier(ctx context.Context, q *Request, wanted []source, out []Series) (step int64, err error) {
 	rules := *r.copies.Load()
-	if len(rules) == 0 && len(r.handovers.index.Load().lineages) == 0 {
+	if len(rules) == 0 && len(r.handovers.index.Load().lineages) == 0 && !q.Earlier {
 		return 0, nil
 	}
 
@@ -31,6 +32,9 @@ func (r *resolver) addEarlier(ctx context.Context, q *Request, wanted []source, 
 		if answered := s.Failure == "" || s.Copied; answered && s.hasHoles(q.From[i]) {
 			if all[i], err = r.earlierSources(ctx, &wanted[i], q.From[i], rules); err != nil {
 				return 0, err
+			}
+			if q.Earlier {
+				all[i] = append(all[i], r.earlierAt(ctx, wanted[i].key)...)
 			}
 			rounds = max(rounds, len(all[i]))
 		}
@@ -74,10 +78,11 @@ func (r *resolver) earlierSources(ctx context.Context, current *source, from int
 		found = r.beforeRerouting(ctx, current)
 		orphans, err = r.listOrphans(ctx)
 	}
+	_, isApart := subjects.KeptApart(r.cfg.Tree, current.key.Path)
 	for _, o := range orphans.at(current.key.Address) {
 		key := archive.KeyOf(o.Context, o.Variable)
 		fits := key.Kind == current.key.Kind && codec.Continues(key.Type, current.key.Type) && key.Context != current.key.Context
-		if fits && from <= o.Until && !r.isHandedOver(r.who, key.Context, o.Variable) {
+		if fits && from <= o.Until && !isApart && !r.isHandedOver(r.who, key.Context, o.Variable) {
 			found = append(found, source{key: key, unit: o.Variable.Unit, orphan: true})
 		}
 	}
@@ -85,7 +90,7 @@ func (r *resolver) earlierSources(ctx context.Context, current *source, from int
 	for _, p := range r.predecessorsOf(current.key.Path) {
 		if until := p.until + handoverMargin; from < until {
 			p.key.Name = current.key.Name
-			p.key.Kind = current.key.Kind
+			p.key.Kind = cmp.Or(p.key.Kind, current.key.Kind)
 			p.key.Type = current.key.Type
 			listed, _ := r.removedAround(ctx, p.key.Path)
 			if i, found := slices.BinarySearchFunc(listed, p.key.Address, compareAddress); found && listed[i].Context.ID == p.key.Context {

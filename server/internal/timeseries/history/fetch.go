@@ -48,6 +48,8 @@ type Request struct {
 	Recent bool
 	// Silent is set if the owners have just timed out. They are not asked, and only copies are read.
 	Silent bool
+	// Earlier includes the history that an earlier device has left at the same address.
+	Earlier bool
 	// Verbatim and Counted select those modes of package cadence, instead of Held.
 	Verbatim, Counted bool
 	// Steps limits the answer to the samples that a query at those steps needs. Counted overrides it.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/devices"
 	"banyan/internal/backoff"
 	"banyan/internal/idmap"
 	"banyan/internal/sys/memlimit"
@@ -16,14 +17,15 @@ import (
 	"banyan/proto"
 	"banyan/proto/linkv1"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/store"
 	"banyan/tree"
 )
 
 const (
-	// spaceFormer has a record for each removed context that had a label or tags, own or inherited,
-	// by its path. Records are in backups and on all members of a cluster.
+	// spaceFormer has a record for each removed device, and each context that had a label or tags, own or
+	// inherited, by its path. Records are in backups and on all members of a cluster.
 	spaceFormer = "history-removed"
 	// maxFormer bounds the records, except those of pushed series; see maxForgotten. Those of the
 	// contexts that were removed first are deleted.
@@ -43,6 +45,9 @@ type formerContext struct {
 	Labels string `json:"labels,omitempty"`
 
 	Pushed *forgottenSeries `json:"pushed,omitempty"`
+	// Of a device: its devices.Identity, and its devices.SettingEarlier.
+	Identity string `json:"identity,omitempty"`
+	Earlier  string `json:"earlier,omitempty"`
 }
 
 // formerAncestor is a context from which a removed one inherited tags. They are not merged, because a
@@ -82,7 +87,7 @@ type description struct {
 	schema        *model.Schema
 	label, labels string
 	tags          model.Tags
-	settings      []model.Value // of a pushed series
+	settings      []model.Value // of a pushed series or a device
 }
 
 // above returns the contexts from which a path inherits tags.
@@ -108,14 +113,16 @@ func (f *formerContexts) note(c *tree.Context) {
 	tags := proto.TagsOf(c.Extra)
 	isPushed := c.Schema.Kind == archive.KindReceived
 	hasLabel := c.Label != "" && len(c.Schema.Variables) > 0
-	if len(tags) == 0 && !hasLabel && !isPushed {
+	hasSettings := isPushed || subjects.IsDevice(c.Schema)
+	if len(tags) == 0 && !hasLabel && !hasSettings {
 		return
 	}
 
 	d := &description{path: c.Path, schema: c.Schema, label: c.Label, tags: tags}
-	if isPushed {
+	if hasSettings {
 		d.settings = c.Settings
-	} else {
+	}
+	if !isPushed {
 		d.labels = seriesText(c)
 	}
 	f.present.Set(c.ID, d)
@@ -132,7 +139,11 @@ func (f *formerContexts) record(id model.ContextID, path model.Path) formerConte
 	if d := f.present.Get(id); d != nil {
 		was.Label, was.Tags = d.label, d.tags
 		was.Metric, was.Labels = MetricName(d.schema), d.labels
-		was.Pushed = forgottenOf(&tree.Context{Schema: d.schema, Settings: d.settings})
+		c := &tree.Context{Schema: d.schema, Settings: d.settings}
+		was.Pushed = forgottenOf(c)
+		if subjects.IsDevice(d.schema) {
+			was.Identity, was.Earlier = devices.Identity(c.Schema, c.SettingNamed), c.SettingNamed(devices.SettingEarlier).Text()
+		}
 	}
 	return was
 }
@@ -163,7 +174,7 @@ func (h *History) noteFormer(changed []tree.Context, removed []tree.Tombstone) {
 		if moved[gone.ID] || !isRecorded {
 			continue
 		}
-		if was := f.record(gone.ID, gone.Path); was.Label != "" || was.Pushed != nil || len(was.Tags)+len(was.Above) > 0 {
+		if was := f.record(gone.ID, gone.Path); was.Label+was.Identity != "" || was.Pushed != nil || len(was.Tags)+len(was.Above) > 0 {
 			path := gone.Path.String()
 			was.Removed = h.cfg.Now().UnixMilli()
 			f.known[path], f.unsaved[path] = was, true

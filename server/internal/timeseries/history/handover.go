@@ -41,6 +41,10 @@ type predecessor struct {
 	Until      int64           `json:"until"`
 	// Contexts has the IDs of the device and its parts, by their paths below it.
 	Contexts map[model.Path]model.ContextID `json:"contexts"`
+	// Kinds has their kinds, if it is an earlier device that a user has joined with the present one.
+	Kinds map[model.Path]string `json:"kinds,omitempty"`
+	// Batch identifies the requests of its handover.
+	Batch string `json:"batch,omitempty"`
 }
 
 // handovers keeps the records in memory.
@@ -76,7 +80,7 @@ func (all *handovers) set(lineages map[model.ContextID]lineage) {
 			index.byPath[l.Path] = device
 		}
 		for _, p := range l.Predecessors {
-			if p.Until > index.departures[p.Path].until {
+			if p.Kinds == nil && p.Until > index.departures[p.Path].until {
 				index.departures[p.Path] = departure{device, p.Until}
 			}
 			for below, id := range p.Contexts {
@@ -112,11 +116,23 @@ func (h *History) HasHeir(device model.ContextID) bool {
 	return has && len(h.cfg.Tree.ByID(heir.device)) > 0
 }
 
+// predecessorAt returns a predecessor without contexts, for a device at a path. id is that of any context of its owner.
+func (h *History) predecessorAt(path model.Path, id model.ContextID) predecessor {
+	p := predecessor{Path: path, Anchor: id, AnchorPath: path, Until: h.cfg.Now().UnixMilli(), Contexts: map[model.Path]model.ContextID{}}
+	for above := path.Parent(); !above.IsRoot(); above = above.Parent() {
+		if c, exists := h.cfg.Tree.Lookup(above); exists && c.ID.Node == id.Node {
+			p.Anchor, p.AnchorPath = c.ID, above
+		}
+	}
+	return p
+}
+
 // HandOver makes a new device continue the history of another. old holds that device, followed by its
 // parts. The changes in with are committed atomically with the handover.
-func (h *History) HandOver(ctx context.Context, old []tree.Context, to *tree.Context, with []store.Change) error {
+func (h *History) HandOver(ctx context.Context, old []tree.Context, to *tree.Context, batch string, with []store.Change) error {
 	device := &old[0]
-	p := predecessor{Path: device.Path, Until: h.cfg.Now().UnixMilli(), Contexts: map[model.Path]model.ContextID{}}
+	p := h.predecessorAt(device.Path, device.ID)
+	p.Batch = batch
 	if !controller.Own(device) {
 		p.Via = device.Route[0].Node.String()
 	}
@@ -124,18 +140,33 @@ func (h *History) HandOver(ctx context.Context, old []tree.Context, to *tree.Con
 		below, _ := device.Path.Below(old[i].Path)
 		p.Contexts[below] = old[i].ID
 	}
-	p.Anchor, p.AnchorPath = device.ID, device.Path
-	for above := device.Path.Parent(); !above.IsRoot(); above = above.Parent() {
-		if c, exists := h.cfg.Tree.Lookup(above); exists && c.ID.Node == device.ID.Node {
-			p.Anchor, p.AnchorPath = c.ID, above
-		}
-	}
 
 	return h.changeHandovers(ctx, func(lineages map[model.ContextID]lineage) []model.ContextID {
 		lineages[to.ID] = lineage{to.Path, append([]predecessor{p}, lineages[device.ID].Predecessors...)}
 		delete(lineages, device.ID)
 		return []model.ContextID{to.ID, device.ID}
 	}, with...)
+}
+
+// AbandonHandover takes back the handover with a batch if the new device has been removed, and reports whether it has.
+func (h *History) AbandonHandover(ctx context.Context, batch string) (abandoned bool, err error) {
+	err = h.changeHandovers(ctx, func(lineages map[model.ContextID]lineage) []model.ContextID {
+		for id, l := range lineages {
+			i := slices.IndexFunc(l.Predecessors, func(p predecessor) bool { return p.Batch == batch })
+			tombstone, removed := h.cfg.Tree.Removed(id)
+			if abandoned = i >= 0 && removed && !tombstone.Withdrawn && len(h.cfg.Tree.ByID(id)) == 0; !abandoned {
+				continue
+			}
+			old := l.Predecessors[i].Contexts[model.Root]
+			delete(lineages, id)
+			if before := l.Predecessors[i+1:]; len(before) > 0 {
+				lineages[old] = lineage{l.Predecessors[i].Path, before}
+			}
+			return []model.ContextID{id, old}
+		}
+		return nil
+	})
+	return abandoned, err
 }
 
 // changeHandovers lets change edit the lineages, and stores those whose IDs it returns.

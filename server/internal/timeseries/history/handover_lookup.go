@@ -1,16 +1,19 @@
 package history
 
 import (
+	"cmp"
 	"slices"
 
 	"banyan/access"
 	"banyan/internal/doctor"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/timeseries/history/archive"
 )
 
-// earlierSeries is the series that a variable had at a predecessor. Its key lacks the name, kind and type.
+// earlierSeries is the series that a variable had at a predecessor. Its key lacks the name and the type,
+// and the kind if that is the present one.
 type earlierSeries struct {
 	key    archive.Key
 	until  int64
@@ -31,12 +34,48 @@ func (h *History) predecessorsOf(path model.Path) (found []earlierSeries) {
 			p, exists := h.locate(p)
 			id, existed := p.Contexts[below]
 			if old, err := p.Path.Join(below); existed && err == nil {
-				key := archive.Key{Address: model.Address{Path: old}, Context: id, Via: p.Via}
+				key := archive.Key{Address: model.Address{Path: old}, Kind: p.Kinds[below], Context: id, Via: p.Via}
 				found = append(found, earlierSeries{key, p.Until, !exists})
 			}
 		}
 	}
 	return found
+}
+
+// HeirOf implements subjects.Handovers.
+func (h *History) HeirOf(id model.ContextID) (place subjects.Place, has bool) {
+	index := h.handovers.index.Load()
+	heir, has := index.heirs[id]
+	if !has {
+		return place, false
+	}
+	device := cmp.Or(h.cfg.Tree.ByID(heir.device)...)
+	if device.IsRoot() {
+		place, has = h.cfg.Subjects.PlaceOfRemoval(heir.device)
+		device = place.Path
+	}
+	place.Path, _ = device.Join(heir.below) // too long a path gives the root, which has no events
+	if c, there := h.cfg.Tree.Lookup(place.Path); there && !place.Removed {
+		place.Kind = c.Schema.Kind
+	}
+	return place, has
+}
+
+// FormerPaths implements subjects.Handovers.
+func (h *History) FormerPaths(below model.Path, wanted func(model.Path) bool) (paths []model.Path) {
+	index := h.handovers.index.Load()
+	for device, l := range index.lineages {
+		path := cmp.Or(append(slices.Clip(h.cfg.Tree.ByID(device)), l.Path)...)
+		if overlaps := below.Contains(path) || path.Contains(below); !overlaps || !wanted(path) {
+			continue
+		}
+		for _, p := range l.Predecessors {
+			if p, exists := h.locate(p); exists {
+				paths = append(paths, p.Path)
+			}
+		}
+	}
+	return paths
 }
 
 // vacatedUntil returns when a device was handed over away from a path that has a device again, or 0.

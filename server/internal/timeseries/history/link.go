@@ -57,7 +57,7 @@ func addressFrom(root model.Path, text string) (at model.Address, err error) {
 
 // ask fills in the elements of out whose indexes are in part, from the provider of one mount.
 func (h *History) ask(ctx context.Context, who access.Principal, point router.MountPoint, q *Request, part []int, limit int, out []Series) {
-	request := &linkv1.HistoryRequest{Until: q.Until, Step: q.Step, Limit: uint32(limit), Zone: zoneName(q.Zone), Cadence: uint32(q.cadence())}
+	request := &linkv1.HistoryRequest{Until: q.Until, Step: q.Step, Limit: uint32(limit), Zone: zoneName(q.Zone), Cadence: uint32(q.cadence()), Earlier: q.Earlier}
 	if g := &q.Steps; g.Sparse() {
 		request.Steps = &linkv1.QuerySteps{Step: g.Step, Phase: g.Phase, Length: g.Length}
 	}
@@ -205,7 +205,7 @@ func (h *History) Serve(ctx context.Context, link string, wire *linkv1.HistoryRe
 }
 
 func decodeRequest(wire *linkv1.HistoryRequest, root model.Path) (*Request, error) {
-	q := &Request{From: wire.GetFrom(), Until: wire.GetUntil(), Step: wire.GetStep(), Limit: int(wire.GetLimit())}
+	q := &Request{From: wire.GetFrom(), Until: wire.GetUntil(), Step: wire.GetStep(), Limit: int(wire.GetLimit()), Earlier: wire.GetEarlier()}
 	mode := cadence.Mode(wire.GetCadence())
 	q.Verbatim = mode == cadence.Verbatim
 	q.Counted = mode == cadence.Counted

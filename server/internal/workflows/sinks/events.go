@@ -116,13 +116,12 @@ func (r *runner) eventRecords(events []model.KeptEvent, p *position) (records []
 
 		c, known := contexts[e.Context]
 		if !known {
-			c = r.contextAt(filter.PathOf(e))
+			if !filter.IsRemoved(e) { // another context may have its path
+				c = r.contextAt(filter.PathOf(e))
+			}
 			contexts[e.Context] = c
 		}
-		var at eventOrigin
-		if c != nil {
-			at.path = c.Path.String()
-		}
+		at := eventOrigin{path: strings.TrimPrefix(filter.PathOf(e), search.GoneContext)}
 		if e.Origin == r.ID {
 			at.node = r.Name
 		} else if c != nil && r.History.Owner(c).Node == e.Origin {

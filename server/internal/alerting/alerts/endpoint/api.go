@@ -89,12 +89,13 @@ func (f *filter) message(a *index.Alert) *apiv1.Alert {
 		window, _ := model.ParsePath(a.Cause)
 		m.Cause = f.sight().Window(a.Root, window).String()
 	}
-	for path := a.Path; !path.IsRoot() && m.GetDevice() == ""; path = path.Parent() {
+	for path := a.Path; !a.Removed && !path.IsRoot() && m.GetDevice() == ""; path = path.Parent() {
 		if c, there := f.tree.Lookup(path); there && subjects.IsDevice(c.Schema) && controller.Sees(f.decider, f.who, &c) {
 			m.Device = path.String()
 		}
 	}
 	m.Behind = f.mountPointOf(a.Path)
+	m.Removed = a.Removed
 	return m
 }
 

@@ -129,7 +129,7 @@ func (s *Server) presentDoubts(f *filter, nodes owners, now model.Time) (doubts 
 	}
 
 	overlays, _, _, _ := s.Tree.OverlaysSince(0)
-	for _, o := range nodes {
+	for _, o := range nodes.byID {
 		for _, stale := range overlays {
 			if o.visible && stale.Before == 0 && stale.Path.Contains(o.root) {
 				text := fmt.Sprintf("node %s is unreachable, so its alerts are as they were at %s", o.name, stale.Since)

@@ -13,6 +13,7 @@ import (
 	"banyan/server/internal/alerting/alerts/index"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/subjects"
 )
 
 const (
@@ -81,15 +82,9 @@ func timeOf(e *apiv1.Event) model.Time {
 	return t
 }
 
-// subjectOf returns the local path of a transition's subject. The event's fields hold the owner's
-// paths, while the event's own path is the local path of the definition. The prefix by which the
-// two definition paths differ is the owner's root.
-func subjectOf(e *apiv1.Event) model.Path {
-	root, found := strings.CutSuffix(e.GetPath(), field(e, lifecycle.FieldDefinition))
-	if !found {
-		root = ""
-	}
-	path, _ := model.ParsePath(root + field(e, lifecycle.FieldPath))
+// subjectOf returns the present path of a transition's subject.
+func subjectOf(x *subjects.Index, e *apiv1.Event) model.Path {
+	path, _ := x.SubjectOf(e.GetPath(), func(name string) string { return field(e, name) })
 	return path
 }
 
@@ -175,7 +170,7 @@ func reconstruct(id string, events []*apiv1.Event, nodes owners) *index.Alert {
 		if a == nil || kind == lifecycle.Raised {
 			raised, _ := lifecycle.TimeOfID(id)
 			a = &index.Alert{ID: id, Variable: field(e, lifecycle.FieldVariable), Message: messageIn(e), Since: model.TimeOf(raised), Count: 1}
-			a.Node, a.Path, a.Definition = nodes.locate(e)
+			nodes.locate(e, a)
 			a.Context = a.Definition
 		}
 		switch a.Updated = at; kind {

@@ -8,8 +8,10 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/alerting/alerts/index"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/subjects"
 	"banyan/tree"
 )
 
@@ -21,11 +23,14 @@ type owner struct {
 }
 
 // owners maps the node IDs in events to nodes.
-type owners map[string]*owner
+type owners struct {
+	byID     map[string]*owner
+	subjects *subjects.Index
+}
 
 // owners finds this node and all nodes whose definitions are mounted here.
 func (s *Server) owners(f *filter) owners {
-	all := owners{s.ID.String(): {name: s.Name}}
+	all := map[string]*owner{s.ID.String(): {name: s.Name}}
 	s.Tree.Walk(model.Root, nil, func(c *tree.Context) bool {
 		if c.Schema.Kind != access.KindAlert {
 			return true
@@ -44,7 +49,7 @@ func (s *Server) owners(f *filter) owners {
 		o.visible = o.visible || f.decider.MayMatchBelow(f.who, c.Path) && !f.hides(c)
 		return true
 	})
-	return all
+	return owners{all, s.Subjects}
 }
 
 // hides reports whether an access rule explicitly hides a context, as opposed to no rule applying.
@@ -65,26 +70,25 @@ func rootOf(definition model.Path) model.Path {
 	return definition
 }
 
-// locate returns the owner of a transition, and the local paths of its subject and its definition.
+// locate sets an alert's owner, and the local paths of its subject and its definition, from a transition.
 // The definition is the root if it was removed and the event does not name it.
-func (all owners) locate(e *apiv1.Event) (node string, subject, definition model.Path) {
-	o := cmp.Or(all[e.GetNode()], &owner{name: e.GetNode()})
+func (all owners) locate(e *apiv1.Event, a *index.Alert) {
+	o := cmp.Or(all.byID[e.GetNode()], &owner{name: e.GetNode()})
 	here := func(name string) model.Path {
 		path, _ := model.ParsePath(field(e, name))
 		path, _ = o.root.Join(path)
 		return path
 	}
-	node = cmp.Or(field(e, lifecycle.FieldNode), o.name)
-	subject = here(lifecycle.FieldPath)
-	definition, _ = model.ParsePath(e.GetPath())
+	a.Node = cmp.Or(field(e, lifecycle.FieldNode), o.name)
+	a.Path, a.Removed = all.subjects.Follow(o.root, here(lifecycle.FieldPath), field(e, subjects.FieldAnchor))
+	a.Definition, _ = model.ParsePath(e.GetPath())
 	switch named := field(e, lifecycle.FieldDefinition); {
 	case named == "":
 	case e.GetPath() == "":
-		definition = here(lifecycle.FieldDefinition)
+		a.Definition = here(lifecycle.FieldDefinition)
 	case strings.HasSuffix(e.GetPath(), named):
-		subject = subjectOf(e)
+		a.Path, a.Removed = all.subjects.SubjectOf(e.GetPath(), func(name string) string { return field(e, name) })
 	}
-	return node, subject, definition
 }
 
 // noteCoverage adds what the event logs cannot tell of a period: the times that retention has
@@ -96,7 +100,7 @@ func (s *Server) noteCoverage(stats *apiv1.AlertStats, f *filter, p period, all 
 
 // noteRetention adds the times of a period that retention has deleted.
 func (s *Server) noteRetention(stats *apiv1.AlertStats, f *filter, p period, all owners) {
-	for _, o := range all {
+	for _, o := range all.byID {
 		// A node above the path counts too: it may have definitions on what it has mounted.
 		if !f.below.Contains(o.root) && !o.root.Contains(f.below) {
 			continue

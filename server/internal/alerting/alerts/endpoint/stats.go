@@ -15,6 +15,7 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/server/internal/alerting/alerts/index"
 	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/core/subjects"
 )
 
 // Thresholds that are customary in alarm management.
@@ -62,13 +63,13 @@ func (s *Server) GetAlertStats(ctx context.Context, q *apiv1.GetAlertStatsReques
 	}
 
 	nodes := s.owners(&f)
-	stats := statsOf(slices.DeleteFunc(slices.Clone(h.events), func(e *apiv1.Event) bool {
+	stats := statsOf(s.Subjects, slices.DeleteFunc(slices.Clone(h.events), func(e *apiv1.Event) bool {
 		counted := kindOf(e) == lifecycle.Raised || kindOf(e) == lifecycle.Acknowledged
 		if !counted || !period.contains(timeOf(e)) {
 			return true
 		}
 		definition, _ := model.ParsePath(e.GetPath())
-		return !f.below.Contains(subjectOf(e)) && !f.below.Contains(definition)
+		return !f.below.Contains(subjectOf(s.Subjects, e)) && !f.below.Contains(definition)
 	}), period.from, period.until)
 	if page.list != "" {
 		all, err := s.occurrences(ctx, &f, period, &h, nodes)
@@ -151,7 +152,7 @@ type source struct{ definition, path, variable string }
 
 // statsOf computes rates, floods, times to acknowledge and the noisiest sources from raised and
 // acknowledged events.
-func statsOf(events []*apiv1.Event, from, until model.Time) *apiv1.AlertStats {
+func statsOf(x *subjects.Index, events []*apiv1.Event, from, until model.Time) *apiv1.AlertStats {
 	stats := &apiv1.AlertStats{From: from.String(), Until: until.String()}
 	raises, intervals := map[source][]model.Time{}, map[int64]int64{}
 	var waits []time.Duration
@@ -163,7 +164,7 @@ func statsOf(events []*apiv1.Event, from, until model.Time) *apiv1.AlertStats {
 			}
 			continue
 		}
-		src := source{cmp.Or(e.GetPath(), field(e, lifecycle.FieldDefinition)), subjectOf(e).String(), field(e, lifecycle.FieldVariable)}
+		src := source{cmp.Or(e.GetPath(), field(e, lifecycle.FieldDefinition)), subjectOf(x, e).String(), field(e, lifecycle.FieldVariable)}
 		at := timeOf(e)
 		raises[src] = append(raises[src], at)
 		intervals[int64(at)/int64(floodInterval)]++

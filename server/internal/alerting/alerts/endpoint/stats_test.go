@@ -31,7 +31,7 @@ func TestStatistics(t *testing.T) {
 		add(lifecycle.Raised, "/valve", 90*time.Minute, "")
 		add(lifecycle.Acknowledged, "/valve", 91*time.Minute, after)
 	}
-	s := statsOf(events, model.TimeOf(start), model.TimeOf(start.Add(2*time.Hour)))
+	s := statsOf(nil, events, model.TimeOf(start), model.TimeOf(start.Add(2*time.Hour)))
 	got := []float64{float64(s.GetRaised()), s.GetPerHour(), float64(s.GetPeakPerTenMinutes()), s.GetAcknowledgeMedianSeconds(), s.GetAcknowledgeP90Seconds()}
 	if !slices.Equal(got, []float64{39, 19.5, 11, 30, 60}) || len(s.GetFloods()) != 1 || s.GetFloods()[0].GetRaised() != 16 ||
 		s.GetTop()[0].GetPath() != "/sites/a/pump" || len(s.GetChattering()) != 1 || s.GetChattering()[0].GetPath() != "/sites/a/valve" {

@@ -20,6 +20,7 @@ const (
 type Alert struct {
 	ID         string     // the same on every tier; every occurrence has a new one
 	Path       model.Path // the context that the alert is about; it may not be exported to this node
+	Removed    bool       // of a closed alert: its device is gone, and Path is where that was last
 	Variable   string     // empty for alerts on events
 	Definition model.Path
 	Context    model.Path // the alert's own context, on which rights are checked

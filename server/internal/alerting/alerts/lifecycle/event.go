@@ -18,7 +18,7 @@ const KindDelivery = "delivery"
 // Fields of those events.
 const (
 	FieldPath       = subjects.FieldSubject
-	FieldDefinition = "definition"
+	FieldDefinition = subjects.FieldDefinition
 	FieldVariable   = "variable"
 	FieldNode       = "owner"
 	FieldValue      = "value"

@@ -209,6 +209,17 @@ func (m *Machine) raise(s Step) {
 	}
 	r.Note(s, Entry{Kind: Raised})
 	r.countRaise(s)
+	if heir, is := s.Host.(Heir); is {
+		for _, a := range heir.Inherited(r) {
+			_ = m.Act(s, a) // one that is no longer valid, such as a shelf that has ended, is left out
+		}
+	}
+}
+
+// Heir is a Host whose alerts may continue those of another node.
+type Heir interface {
+	// Inherited returns the actions with which a new occurrence begins.
+	Inherited(r *Record) []Action
 }
 
 // countRaise adds a raise to the flap history, and marks the alert as flapping if there are too many.

@@ -26,6 +26,8 @@ type Observation struct {
 	// Adopted is set if the route is new or was changed. It then picks up alerts that still need
 	// attention, and not those that are already over or handled.
 	Adopted bool
+	// Inherited is set if the alert has been acknowledged from its start, because it continues another.
+	Inherited bool
 }
 
 // Observe takes the new state of an alert.
@@ -78,7 +80,7 @@ func (t *Tracker) newEntry(o *Observation, now time.Time) *Entry {
 	// It came and went while its owner was unreachable.
 	case over && (closedUnseen || t.endedDuringLinkOutage(o)):
 		t.markMissed(e, o)
-	case o.Adopted && o.Alert.AcknowledgedBy != "":
+	case o.Inherited, o.Adopted && o.Alert.AcknowledgedBy != "":
 		e.Phase = PhaseHandled
 	}
 	return e

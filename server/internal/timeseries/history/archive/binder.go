@@ -254,6 +254,8 @@ func (r *recorder) bind(c *tree.Context) {
 		}
 	}
 
+	r.followRestored(c)
+
 	b := &binding{path: c.Path, slots: c.Slots}
 	left := leftOut{path: c.Path}
 	for i := range c.Schema.Variables {
@@ -287,6 +289,22 @@ func (r *recorder) bind(c *tree.Context) {
 	}
 }
 
+// followRestored moves the buffered series of a context that was removed, and has returned at another path.
+func (r *recorder) followRestored(c *tree.Context) {
+	tombstone, removed := r.cfg.Tree.Removed(c.ID)
+	if !removed || tombstone.Path == c.Path {
+		return
+	}
+	for i := range c.Schema.Variables {
+		key := KeyOf(c, &c.Schema.Variables[i])
+		before := key
+		before.Path = tombstone.Path
+		if s := r.inMemory(before); s != nil && s.key.unpack() == before {
+			r.rekey(s, key)
+		}
+	}
+}
+
 // seriesOf returns the series of a variable, and counts one more binding for it. It returns nil if
 // MaxSeries does not allow the series.
 func (r *recorder) seriesOf(key Key) *series {
@@ -314,7 +332,7 @@ func (r *recorder) seriesOf(key Key) *series {
 			s.since = 0
 		}
 	}
-	if s.key.unpack() != key {
+	if s.key.unpack() != key || s.displaced {
 		r.rekey(s, key)
 	}
 	s.bindings++

@@ -50,7 +50,18 @@ func slotOf(key Key) slot {
 // inMemory returns the series of a key that has a buffer or is being recorded, or nil. mu is held.
 func (a *Archive) inMemory(key Key) *series {
 	s := a.series[slotOf(key.Slot())]
-	if s != nil && s.key.unpack().Context != key.Context && disk.Moved(a.cfg.Tree, s.key.unpack()) {
+	if s != nil && s.key.unpack().Context == key.Context {
+		return s
+	}
+	if key.Slot() != key {
+		if displaced := a.series[slotOf(key)]; displaced != nil {
+			return displaced
+		}
+	}
+	if s == nil {
+		return nil
+	}
+	if other := s.key.unpack(); disk.Moved(a.cfg.Tree, other) || disk.Apart(a.cfg.Tree, key, other.Context) {
 		return nil
 	}
 	return s

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"banyan/model"
+	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/timeseries/history/archive/disk"
 )
 
@@ -90,7 +91,7 @@ func (a *Archive) removedKeys(ctx context.Context, below model.Path) ([]Key, err
 	a.mu.Unlock()
 	gone := map[Key]Key{} // by slot, since the newest context at a path inherits the earlier history
 	note := func(key Key) {
-		if _, known := gone[key.Slot()]; !known && disk.VariableOf(a.cfg.Tree, key) == nil {
+		if other, known := gone[key.Slot()]; (!known || subjects.IsOlder(other.Context, key.Context)) && disk.VariableOf(a.cfg.Tree, key) == nil {
 			gone[key.Slot()] = key
 		}
 	}

@@ -122,8 +122,14 @@ func (p *pass) assignAlerts() {
 
 	authorizer, count := p.Router.Decider(), 0
 	for _, a := range p.candidates() {
+		asOriginal := a
+		if original := p.Subjects.OriginalOf(a.Definition); original != a.Definition {
+			asOriginal = new(*a)
+			asOriginal.Definition = original
+		}
 		for _, r := range p.policies {
-			if r.Policy == nil || !r.Matches(a, r.tags.At) || !alerts.Visible(authorizer, r.author, a) {
+			matches := r.Policy != nil && (r.Matches(a, r.tags.At) || asOriginal != a && r.Matches(asOriginal, r.tags.At))
+			if !matches || !alerts.Visible(authorizer, r.author, a) {
 				continue
 			}
 			err := p.addOrOpen(r, p.factsOf(r, a))

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"banyan/model"
+	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/timeseries/history/archive/codec"
 	"banyan/tree"
 )
@@ -22,7 +23,7 @@ const KindReceived = "metrics.series"
 const ViaReceiver = "received"
 
 // Key names a series. A series follows its context when that is moved, and passes to the next
-// context at the same path when it is removed. The kind is part of the key because exports select
+// context at the same path when it is removed, unless they are Apart. The kind is part of the key because exports select
 // by kind: a context of another kind must not inherit the past.
 type Key struct {
 	model.Address
@@ -106,6 +107,16 @@ func ParseKey(text string) (k Key, err error) {
 func Moved(t *tree.Tree, k Key) bool {
 	paths := t.ByID(k.Context)
 	return len(paths) > 0 && !slices.Contains(paths, k.Path)
+}
+
+// Apart reports whether the series of another context is kept from the context of a key at the same path,
+// because it belongs to another device. A device's parts are younger than the device.
+func Apart(t *tree.Tree, k Key, other model.ContextID) bool {
+	if other == k.Context || k.Via != "" {
+		return false
+	}
+	device, isApart := subjects.KeptApart(t, k.Path)
+	return isApart && (subjects.IsOlder(other, device) || subjects.IsOlder(k.Context, other))
 }
 
 // Series is a row of the table "series". Its ID is 0 if there is no such row.
@@ -197,7 +208,7 @@ func (d *DB) FindSeries(ctx context.Context, q querier, key Key) (found Series, 
 	var s Series
 	err = EachRow(ctx, q, d.tables.selectSeries+"key >= ?1 AND key < ?1 || '!' ORDER BY last", []any{key.placeOfAnyType()}, s.Columns(), func() error {
 		switch other, err := ParseKey(s.key); {
-		case err != nil || other.Via != key.Via || Moved(d.tree, other):
+		case err != nil || other.Via != key.Via || Moved(d.tree, other) || Apart(d.tree, key, other.Context):
 		case other.Type == key.Type:
 			found = s
 		case other.Type == codec.OtherType(key.Type):

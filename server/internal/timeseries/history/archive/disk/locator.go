@@ -56,7 +56,7 @@ func VariableOf(t *tree.Tree, k Key) *model.Variable {
 	if !there || c.ID != k.Context {
 		if paths := t.ByID(k.Context); len(paths) > 0 {
 			c, there = t.Lookup(paths[0])
-		} else if k.IsCopy() { // other series pass to the next context at their path
+		} else if k.IsCopy() || Apart(t, Key{Address: k.Address, Context: c.ID, Via: k.Via}, k.Context) { // other series pass to the next context at their path
 			return nil
 		}
 	}

@@ -1,0 +1,125 @@
+package history
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+
+	"banyan/access"
+	"banyan/devices"
+	"banyan/internal/invalid"
+	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/subjects"
+	"banyan/server/internal/timeseries/history/archive"
+	"banyan/server/internal/timeseries/history/archive/codec"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// A new device continues the history that a removed one has left at its path only if it has the same kind
+// and address. Otherwise it gets devices.SettingEarlier, which keeps their series apart. Resetting that joins
+// them as a handover would.
+
+// CheckSuccession sets devices.SettingEarlier for a new device, and joins the histories if a proposal resets it.
+func (h *History) CheckSuccession(ctx context.Context, p *controller.Proposal) error {
+	given, isGiven := p.Given(devices.SettingEarlier)
+	if p.Op == controller.OpCreate {
+		p.Settings = slices.DeleteFunc(p.Settings, func(a model.Argument) bool { return a.Name == devices.SettingEarlier })
+		earlier, err := h.earlierDevice(ctx, p)
+		if earlier != "" && h.cfg.Releases.CanStore(p.Schema.Kind, devices.SettingEarlier) {
+			p.Settings = append(p.Settings, model.Argument{Name: devices.SettingEarlier, Value: model.String(earlier)})
+		}
+		return err
+	}
+
+	switch present := p.At.SettingNamed(devices.SettingEarlier).Text(); {
+	case !isGiven || given.Text() == present:
+		return nil
+	case given.Text() != "":
+		return invalid.Setting(devices.SettingEarlier, "reset it to join the two histories", "only the node sets it")
+	default:
+		path, _ := model.ParsePath(present) // the node has written it
+		return h.join(ctx, p, path)
+	}
+}
+
+// earlierDevice returns the value of devices.SettingEarlier for a proposed device.
+func (h *History) earlierDevice(ctx context.Context, p *controller.Proposal) (string, error) {
+	f := &h.former
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	err := h.loadFormer(ctx)
+	was := f.known[p.Path.String()]
+	if c, there := h.cfg.Tree.Lookup(p.Path); there { // the same batch removes it
+		was = f.record(c.ID, c.Path)
+	}
+
+	switch {
+	case was.Identity == "":
+		return "", err
+	case was.ID == p.Restores.String():
+		return was.Earlier, err
+	case was.Identity == devices.Identity(p.Schema, p.After):
+		return "", err
+	}
+	return p.Path.String(), err
+}
+
+// join adds to a proposal the lineage by which its device continues what was left at a path.
+func (h *History) join(ctx context.Context, p *controller.Proposal, path model.Path) error {
+	if !p.Rights.Decide(access.Question{Principal: p.By, Entity: access.EverythingBelow(path), Need: model.RightView}).Allowed {
+		return model.Errorf(model.KindDenied, "denied by %s: view is needed on all of the earlier device", h.cfg.Name)
+	}
+	left, err := h.leftAt(ctx, p.At, path)
+	if err != nil || len(left) == 0 {
+		return err
+	}
+
+	earlier := h.predecessorAt(path, p.At.ID)
+	earlier.Kinds = map[model.Path]string{}
+	for _, r := range left {
+		below, _ := path.Below(r.Context.Path)
+		earlier.Contexts[below], earlier.Kinds[below] = r.Context.ID, r.Context.Schema.Kind
+		earlier.Until = r.Until
+	}
+	joined := lineage{p.Path, append(slices.Clone(h.handovers.index.Load().lineages[p.At.ID].Predecessors), earlier)}
+
+	value, _ := json.Marshal(joined) // paths and IDs always encode
+	p.Also = append(p.Also, store.PutRecord{Space: spaceHandovers, Key: p.At.ID.String(), Value: value})
+	p.Done = func() {
+		h.handovers.mu.Lock()
+		defer h.handovers.mu.Unlock()
+		if err := h.loadHandovers(context.WithoutCancel(ctx)); err != nil {
+			h.cfg.Log.Warn("a joined history is shown only after a restart", "path", p.Path, "error", err)
+		}
+	}
+	return nil
+}
+
+// leftAt returns the series that other devices than one have left at and below a path, the oldest first.
+func (h *History) leftAt(ctx context.Context, device *tree.Context, path model.Path) ([]Removed, error) {
+	left, err := h.ownRemoved(ctx, []model.Path{path})
+	left = slices.DeleteFunc(left, func(r Removed) bool {
+		isOwnPart := r.Context.Path != path && subjects.IsOlder(device.ID, r.Context.ID) && device.Path == path
+		return isOwnPart || r.Context.ID == device.ID
+	})
+	slices.SortStableFunc(left, func(a, b Removed) int { return cmp.Compare(a.Until, b.Until) })
+	return left, err
+}
+
+// earlierAt returns the series that an earlier device has left at the address of an own variable, if the caller
+// could see it without the present one.
+func (r *resolver) earlierAt(ctx context.Context, current archive.Key) (found []source) {
+	listed, _ := r.removedAround(ctx, current.Path) // if it fails, so does reading the series
+	i, exists := slices.BinarySearchFunc(listed, current.Address, compareAddress)
+	if !exists || current.IsCopy() || listed[i].Context.ID == current.Context {
+		return nil
+	}
+	old := &listed[i]
+	if r.cfg.Router.Decide(r.who, entity(old.Context, current.Name), model.RightView, false).Allowed && codec.Continues(old.Variable.Type, current.Type) {
+		found = append(found, source{key: archive.KeyOf(old.Context, old.Variable), unit: old.Variable.Unit})
+	}
+	return found
+}
