@@ -82,7 +82,7 @@ func TestNewKindIsTreatedByItsTraits(t *testing.T) {
 	r.must(displayRequest(lobby, "/"))
 	display := r.issue(r.admin(), lobby)
 	r.expectREST(display, http.MethodGet, "/contexts"+ada, "", http.StatusOK, "failing", "colour", "flights")
-	for _, read := range []string{"/contexts" + ada, "/values" + ada + ":loft", "/values" + ada + ":detail", "/search?path=/pigeons"} {
+	for _, read := range []string{"/contexts" + ada, "/values" + ada + ":loft", "/values" + ada + ":detail", "/search?path=/pigeons", "/status"} {
 		if got := r.bodyOf(display, "/api/v1"+read); strings.Contains(got, topicWord) || leaks(got) {
 			t.Errorf("the display reads an address or a secret in %s: %s", read, got)
 		}
@@ -138,6 +138,7 @@ func TestFailingServicesAreNotOK(t *testing.T) {
 	r.ok(r.token, "create /devices/pump simulator") // which is an event to send
 	r.until("/sinks/db:state", "failing")
 	r.expectREST(r.token, http.MethodGet, "/children/sinks", "", http.StatusOK, `"status":"warning"`)
+	r.expectREST(r.token, http.MethodGet, "/status", "", http.StatusOK, `"path":"/sinks/db"`, `"state":"failing"`)
 }
 
 func TestUndoWarnsOfWhatItStops(t *testing.T) {

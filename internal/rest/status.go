@@ -88,7 +88,7 @@ type statusAnswer struct{ Body NetworkStatus }
 func (h *Handler) addStatus() {
 	register(h, operation{
 		id: "getStatus", tag: "node", method: http.MethodGet, path: "/status", summary: "Get the status of the network",
-		description: "Lists the sites, and the devices and links that are down or unknown, as far as the caller may see them.",
+		description: "Lists the sites, the devices and links that are down or unknown, and the services that fail, as far as the caller may see them.",
 		problems:    []problemCase{notFound},
 	}, func(ctx context.Context, in *statusQuery) (*statusAnswer, error) {
 		status, err := h.cfg.Overview.Status(ctx, &apiv1.StatusRequest{Path: in.Path, Limit: in.Limit})

@@ -18,7 +18,7 @@ func newStatus(c *cli.Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status [PATH]",
 		Short: "Show sites, devices that are down or unknown, and open alerts",
-		Long: `Show on one screen what is wrong on this node and below it: each site, the devices and links
+		Long: `Show on one screen what is wrong on this node and below it: each site, the devices, links and services
 that are down or whose status is unknown, and the open alerts. The devices of an unreachable
 site are counted and not listed. Those who may approve probes see how many are waiting at this
 node. The last line says how much this node writes to disk, if known.
@@ -94,7 +94,7 @@ func printOverview(c *cli.Invocation, s *apiv1.StatusResponse, open *apiv1.ListA
 	sections := []*cli.Table{headline, sitesTable(s.GetSites(), limit, now)}
 	if len(s.GetProblems()) > 0 {
 		t := &cli.Table{}
-		t.Add("DEVICE OR LINK", "STATUS", "STATE", "FOR", "DETAIL")
+		t.Add("NOT WORKING", "STATUS", "STATE", "FOR", "DETAIL")
 		for _, p := range s.GetProblems() {
 			t.Add(p.GetPath(), p.GetStatus(), cli.OrDash(p.GetState()), cli.OrDash(cli.Age(p.GetSince(), now)), p.GetDetail())
 		}

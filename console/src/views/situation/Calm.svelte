@@ -44,7 +44,7 @@
   <Empty
     icon="info"
     title={parked ? 'No alerts need attention' : 'No open alerts'}
-    text="Some devices or links are not working, though."
+    text="Some devices, links or services are not working, though."
   >
     <a class="button" href={route.to('tree', { abnormal: '1' })}>Show them</a>
   </Empty>

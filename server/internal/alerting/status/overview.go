@@ -37,7 +37,7 @@ type site struct {
 	underMaintenance   bool  // maintenance covers an alert about its contexts, or its being unreachable
 }
 
-// problem is a device, link or mount that does not work.
+// problem is a device, link, mount or service that does not work.
 type problem struct {
 	context tree.Context
 	role    model.StatusRole
@@ -92,7 +92,8 @@ func (o *overview) add(c *tree.Context, s *tree.Summary, r model.StatusRole, l l
 
 	isEquipment := r == model.ByDeviceState || r == model.ByLinkState
 	isFailing := l == levelDown || l == levelUnknown
-	if isEquipment && isFailing && s.Unreachable == 0 {
+	isFailingService := r == model.ByServiceState && l == levelWarning
+	if (isEquipment && isFailing || isFailingService) && s.Unreachable == 0 {
 		o.problems = append(o.problems, problem{*c, r, l, s.State})
 	}
 	if c.Schema.Kind == controller.KindMount && s.State == "stale" && s.Unreachable == 0 {
@@ -203,7 +204,7 @@ func (st *site) message(name string) *apiv1.SiteStatus {
 	return m
 }
 
-// Status lists the sites, and the devices and links that do not work.
+// Status lists the sites, and the devices, links and services that do not work.
 func (s *Service) Status(ctx context.Context, q *apiv1.StatusRequest) (*apiv1.StatusResponse, error) {
 	path, err := model.ParsePath(cmp.Or(q.GetPath(), "/"))
 	if err != nil {
@@ -260,7 +261,7 @@ func (s *Service) Status(ctx context.Context, q *apiv1.StatusRequest) (*apiv1.St
 		return cmp.Or(cmp.Compare(b.level, a.level), a.context.Path.Compare(b.context.Path))
 	})
 	for i := range min(len(o.problems), limit) {
-		out.Problems = append(out.Problems, s.describe(&o.problems[i]))
+		out.Problems = append(out.Problems, s.describe(v, &o.problems[i]))
 	}
 	out.Omitted = int32(len(o.problems) - len(out.Problems))
 	return out, nil
@@ -273,10 +274,12 @@ func (s *Service) owner(via []string) string {
 	return via[len(via)-1]
 }
 
-func (s *Service) describe(p *problem) *apiv1.StatusProblem {
+func (s *Service) describe(v *view, p *problem) *apiv1.StatusProblem {
 	c := &p.context
 	text := func(name string) string {
-		if r, _ := s.cfg.Tree.Read(model.Address{Path: c.Path, Name: name}); !r.Sample.Value.IsNone() {
+		variable := access.Entity{Path: c.Path, Kind: c.Schema.Kind, Name: name, Sort: model.EntryVariable}
+		isVisible := v.decider.Decide(access.Question{Principal: v.who, Entity: variable, Need: model.RightView}).Allowed
+		if r, _ := s.cfg.Tree.Read(model.Address{Path: c.Path, Name: name}); isVisible && !r.Sample.Value.IsNone() {
 			return r.Sample.Value.String()
 		}
 		return ""
