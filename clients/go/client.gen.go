@@ -713,6 +713,9 @@ type Alert struct {
 	// Pending Actions taken on this node that have not reached the owner.
 	Pending *[]PendingAlertAction `json:"pending,omitempty"`
 
+	// Removed Of a closed alert: its device no longer exists, and another one may be at path now.
+	Removed *bool `json:"removed,omitempty"`
+
 	// Runbook Where to find instructions, from its definition.
 	Runbook *string `json:"runbook,omitempty"`
 
@@ -1851,7 +1854,7 @@ type Event struct {
 	// Node The ID of its origin node.
 	Node string `json:"node"`
 
-	// Path The event's context. Absent if that has been removed.
+	// Path The event's context. For a removed device it is the last path, and for any other removed context it is absent.
 	//
 	// Examples: /devices/local
 	Path *string `json:"path,omitempty"`
@@ -1863,6 +1866,9 @@ type Event struct {
 
 	// Raw The original bytes, if they contain more than the message.
 	Raw *[]byte `json:"raw,omitempty"`
+
+	// Removed Its context no longer exists, and another one may be at path now.
+	Removed *bool `json:"removed,omitempty"`
 
 	// Severity The severity.
 	Severity Severity `json:"severity"`
@@ -4470,6 +4476,9 @@ type GetHistoryParams struct {
 
 	// Zone Steps of whole days begin at midnight in this time zone; default UTC.
 	Zone *string `form:"zone,omitempty" json:"zone,omitempty"`
+
+	// Earlier Include the history of an earlier device at the same path.
+	Earlier *bool `form:"earlier,omitempty" json:"earlier,omitempty"`
 }
 
 // ListIncidentsParams defines parameters for ListIncidents.
@@ -4572,6 +4581,9 @@ type RunReportParams struct {
 
 	// Maintenance availability: patterns of maintenance windows whose time is left out, like /maintenance/**.
 	Maintenance *string `form:"maintenance,omitempty" json:"maintenance,omitempty"`
+
+	// SiteMaintenance availability: false matches those patterns only in this node's tree, and not also at each node below and in each tenant's home.
+	SiteMaintenance *string `form:"site_maintenance,omitempty" json:"site_maintenance,omitempty"`
 
 	// Outages availability: true adds a table of the outages, and the time that each device was up.
 	Outages *string `form:"outages,omitempty" json:"outages,omitempty"`
@@ -5399,7 +5411,7 @@ type ClientInterface interface {
 
 	// GetStatus Get the status of the network
 	//
-	// Lists the sites, and the devices and links that are down or unknown, as far as the caller may see them.
+	// Lists the sites, the devices and links that are down or unknown, and the services that fail, as far as the caller may see them.
 	//
 	// Corresponds with GET /status (the `GetStatus` operationId).
 	GetStatus(ctx context.Context, params *GetStatusParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -6572,7 +6584,7 @@ func (c *Client) ConvertSpreadsheet(ctx context.Context, body ConvertSpreadsheet
 
 // GetStatus Get the status of the network
 //
-// Lists the sites, and the devices and links that are down or unknown, as far as the caller may see them.
+// Lists the sites, the devices and links that are down or unknown, and the services that fail, as far as the caller may see them.
 //
 // Corresponds with GET /status (the `GetStatus` operationId).
 func (c *Client) GetStatus(ctx context.Context, params *GetStatusParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -8756,6 +8768,18 @@ func NewGetHistoryRequest(server string, address string, params *GetHistoryParam
 
 		}
 
+		if params.Earlier != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "earlier", *params.Earlier, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -9499,6 +9523,18 @@ func NewRunReportRequest(server string, params *RunReportParams) (*http.Request,
 		if params.Maintenance != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "maintenance", *params.Maintenance, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.SiteMaintenance != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "site_maintenance", *params.SiteMaintenance, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -11573,7 +11609,7 @@ type ClientWithResponsesInterface interface {
 
 	// GetStatusWithResponse Get the status of the network
 	//
-	// Lists the sites, and the devices and links that are down or unknown, as far as the caller may see them.
+	// Lists the sites, the devices and links that are down or unknown, and the services that fail, as far as the caller may see them.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -15168,7 +15204,7 @@ func (c *ClientWithResponses) ConvertSpreadsheetWithResponse(ctx context.Context
 
 // GetStatusWithResponse Get the status of the network
 //
-// Lists the sites, and the devices and links that are down or unknown, as far as the caller may see them.
+// Lists the sites, the devices and links that are down or unknown, and the services that fail, as far as the caller may see them.
 //
 // Returns a wrapper object for the known response body format(s).
 //

@@ -761,7 +761,7 @@ export interface paths {
         };
         /**
          * Get the status of the network
-         * @description Lists the sites, and the devices and links that are down or unknown, as far as the caller may see them.
+         * @description Lists the sites, the devices and links that are down or unknown, and the services that fail, as far as the caller may see them.
          */
         get: operations["getStatus"];
         put?: never;
@@ -956,6 +956,8 @@ export interface components {
             path: string;
             /** @description Actions taken on this node that have not reached the owner. */
             pending?: components["schemas"]["PendingAlertAction"][];
+            /** @description Of a closed alert: its device no longer exists, and another one may be at path now. */
+            removed?: boolean;
             /** @description Where to find instructions, from its definition. */
             runbook?: string;
             /**
@@ -1994,7 +1996,7 @@ export interface components {
             /** @description The ID of its origin node. */
             node: string;
             /**
-             * @description The event's context. Absent if that has been removed.
+             * @description The event's context. For a removed device it is the last path, and for any other removed context it is absent.
              * @example /devices/local
              */
             path?: string;
@@ -2005,6 +2007,8 @@ export interface components {
             position: string;
             /** @description The original bytes, if they contain more than the message. */
             raw?: string;
+            /** @description Its context no longer exists, and another one may be at path now. */
+            removed?: boolean;
             /** @description The severity. */
             severity: components["schemas"]["Severity"];
             /**
@@ -6147,6 +6151,8 @@ export interface operations {
                 limit?: number;
                 /** @description Steps of whole days begin at midnight in this time zone; default UTC. */
                 zone?: string;
+                /** @description Include the history of an earlier device at the same path. */
+                earlier?: boolean;
             };
             header?: never;
             path: {
@@ -7218,6 +7224,8 @@ export interface operations {
                 up?: string;
                 /** @description availability: patterns of maintenance windows whose time is left out, like /maintenance/**. */
                 maintenance?: string;
+                /** @description availability: false matches those patterns only in this node's tree, and not also at each node below and in each tenant's home. */
+                site_maintenance?: string;
                 /** @description availability: true adds a table of the outages, and the time that each device was up. */
                 outages?: string;
                 /** @description consumption: the reading at which the counters wrap to 0. */

@@ -95,6 +95,9 @@ components:
           items:
             $ref: "#/components/schemas/PendingAlertAction"
           type: array
+        removed:
+          description: "Of a closed alert: its device no longer exists, and another one may be at path now."
+          type: boolean
         runbook:
           description: Where to find instructions, from its definition.
           type: string
@@ -1616,7 +1619,7 @@ components:
           description: The ID of its origin node.
           type: string
         path:
-          description: The event's context. Absent if that has been removed.
+          description: The event's context. For a removed device it is the last path, and for any other removed context it is absent.
           examples:
             - /devices/local
           type: string
@@ -1629,6 +1632,9 @@ components:
           contentEncoding: base64
           description: The original bytes, if they contain more than the message.
           type: string
+        removed:
+          description: Its context no longer exists, and another one may be at path now.
+          type: boolean
         severity:
           $ref: "#/components/schemas/Severity"
           description: The severity.
@@ -7056,6 +7062,13 @@ paths:
               - Europe/Berlin
             maxLength: 64
             type: string
+        - description: Include the history of an earlier device at the same path.
+          explode: false
+          in: query
+          name: earlier
+          schema:
+            description: Include the history of an earlier device at the same path.
+            type: boolean
       responses:
         "200":
           content:
@@ -8012,6 +8025,13 @@ paths:
           name: maintenance
           schema:
             description: "availability: patterns of maintenance windows whose time is left out, like /maintenance/**."
+            type: string
+        - description: "availability: false matches those patterns only in this node's tree, and not also at each node below and in each tenant's home."
+          explode: false
+          in: query
+          name: site_maintenance
+          schema:
+            description: "availability: false matches those patterns only in this node's tree, and not also at each node below and in each tenant's home."
             type: string
         - description: "availability: true adds a table of the outages, and the time that each device was up."
           explode: false
@@ -9382,7 +9402,7 @@ paths:
         - contexts
   /status:
     get:
-      description: Lists the sites, and the devices and links that are down or unknown, as far as the caller may see them.
+      description: Lists the sites, the devices and links that are down or unknown, and the services that fail, as far as the caller may see them.
       operationId: getStatus
       parameters:
         - description: Only what is at or below it.

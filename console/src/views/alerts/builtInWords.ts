@@ -41,6 +41,7 @@ export const WORDS: Record<string, { sentence: string; when: string; severity: s
   "rollout-held": { sentence: "The roll-out of a staged assignment has stopped or paused.", when: "kind == \"fleet-assignment\" && vars.rollout in [\"paused\", \"stopped\"]", severity: "", delay: "" },
   "route-failing": { sentence: "A route names a channel that is gone, has only disabled ones, or can match no alert.", when: "value == \"failing\" && kind == \"route\"", severity: "", delay: "" },
   "sender-problem": { sentence: "A known sender keeps losing data, or its token is about to expire.", when: "false", severity: "", delay: "" },
+  "settings-damaged": { sentence: "A stored setting fails its checksum.", when: "value != \"\"", severity: "", delay: "" },
   "sink-set-aside": { sentence: "A sink holds records that its destination refuses.", when: "value > 0", severity: "", delay: "" },
   "upgrade-failed": { sentence: "A roll-out has stopped, or a node cannot use its downloaded version.", when: "value != \"\"", severity: "", delay: "" },
   "uplink-down": { sentence: "A link to a consumer is down. The alert is listed only on this node.", when: "settings.role == \"provider\" && value in [\"connecting\", \"starting\", \"stale\", \"stalled\", \"refused\"]", severity: "", delay: "" },
