@@ -104,8 +104,9 @@ func TestEventsAreForWhoSeesTheirContext(t *testing.T) {
 		}
 	}
 	n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/devices/shown")})
-	if seen := n.readEvents(alice, &apiv1.ReadRequest{}); len(seen) != 0 {
-		t.Errorf("of a context that is gone alice sees %s", messagesOf(seen))
+	n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/devices/hidden")})
+	if seen := n.readEvents(alice, &apiv1.ReadRequest{}); len(seen) != 40 || strings.Contains(messagesOf(seen), "hidden") {
+		t.Errorf("of the devices that are gone alice sees %s", messagesOf(seen))
 	}
 	if all := n.readEvents(n.token, &apiv1.ReadRequest{}); len(all) != 80 {
 		t.Errorf("of a context that is gone the administrator sees %d", len(all))

@@ -100,15 +100,17 @@ func TestHeavyAlertsOfAHiddenDeviceReachNoSinkOrTask(t *testing.T) {
 func TestSinkCountsTheLastEventsOfARemovedContext(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
-	bob := taskUser{t, n.Node, n.user("bob", rule("/sinks/**", model.RightAdminister), rule("/devices/open", model.RightView))}
+	bob := taskUser{t, n.Node, n.user("bob", rule("/sinks/**", model.RightAdminister), rule("/*/open", model.RightView))}
 	createFromText(t, n.Node, "/sinks/out", "parquet-sink", "directory="+t.TempDir(), "enabled=false")
 	bob.set("/sinks/out", "where", model.String(`message == "last words"`))
-	for _, device := range []string{"/devices/closed", "/devices/open"} {
-		n.simulator(device)
-		n.happens(device, "last words", "info")
-		n.ok(n.token, "remove "+device)
+	for path, kind := range map[string]string{"/notes/closed": "folder", "/notes/open": "folder", "/devices/closed": "simulator", "/devices/open": "simulator"} {
+		n.ok(n.token, "create "+path+" "+kind)
+		n.happens(path, "last words", "info")
+		n.ok(n.token, "remove "+path)
 	}
 
+	// A removed device's events are still visible at its last path.
 	bob.set("/sinks/out", "enabled", model.Bool(true))
 	waitForSink(t, n.Node, "out", "dropped", "1")
+	waitForSink(t, n.Node, "out", "sent", "1")
 }

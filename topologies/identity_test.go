@@ -412,3 +412,25 @@ func TestRouteTakesTheCopyOfItsDefinition(t *testing.T) {
 		r.expect(n, 5*time.Minute, "raised copy 95")
 	})
 }
+
+func TestUpgradeShowsNoEventsOfDevicesThatWereRemovedBefore(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	inRacks(t, "configure", func(n *alertNetwork, _ *rack) {
+		useAndRemove := func(name string) {
+			n.create("berlin", "/devices/"+name, "rack")
+			time.Sleep(time.Second)
+			n.emit("event", "/devices/"+name, "test", name)
+			n.remove("berlin", "/devices/"+name)
+		}
+		useAndRemove("before")
+		n.upgradeFrom("berlin", "0.6.0", "/none")
+		time.Sleep(time.Minute)
+		useAndRemove("after")
+		n.restart("berlin")
+		time.Sleep(time.Minute)
+
+		n.same("for an administrator of the node", n.said("berlin", ""), "after@/devices/after! before@!")
+		n.same("above", n.said("hq", ""), "after@/sites/berlin/devices/after!")
+	})
+}

@@ -177,7 +177,7 @@ func (f *Filter) placesOf(id model.ContextID) (found Places) {
 		}
 	}
 	if len(paths) == 0 && !f.Node.Withdrawn(id) {
-		last, known := f.Node.Subjects.LastPlace(id)
+		last, known := f.Node.PlaceOf(id)
 		found.removed = last.Removed || !known
 		if known {
 			add(last.Path, last.Kind)

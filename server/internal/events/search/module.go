@@ -38,6 +38,8 @@ type Searcher struct {
 	// Withdrawn reports whether a provider has withdrawn a context. Nobody sees its events then.
 	Withdrawn func(model.ContextID) bool
 
+	withoutPlace atomic.Uint64 // see findUpgrade
+
 	gathered   atomic.Int64  // bytes of events held by searches
 	readMemory memguard.Room // memory for the searches that are reading a log
 	Searching  chan struct{} // semaphore for the searches that are reading a log
@@ -66,5 +68,5 @@ func (s *Searcher) LinkLost(link string) { s.Patience.forget(link) }
 
 // Module registers saved searches with a node.
 func (s *Searcher) Module() controller.Module {
-	return controller.Module{Name: "search", Kinds: []controller.Declaration{{Schema: SearchSchema, Kind: controller.Kind{Controller: searchControl{}, Folder: controller.SearchesPath}}}}
+	return controller.Module{Name: "search", Start: s.findUpgrade, Kinds: []controller.Declaration{{Schema: SearchSchema, Kind: controller.Kind{Controller: searchControl{}, Folder: controller.SearchesPath}}}}
 }

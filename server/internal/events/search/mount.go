@@ -177,7 +177,7 @@ func (m *Mount) hadContext(id model.ContextID) bool {
 	if tombstone, _ := node.Tree.Removed(id); !m.Point.Path.Contains(tombstone.Path) || len(node.Tree.ByID(id)) > 0 {
 		return false
 	}
-	_, known := node.Subjects.LastPlace(id)
+	_, known := node.PlaceOf(id)
 	return known
 }
 

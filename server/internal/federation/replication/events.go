@@ -295,7 +295,7 @@ func (t *eventFilter) findsRemoved(id model.ContextID) bool {
 	if len(in.Tree.ByID(id)) > 0 || !t.within.Contains(tombstone.Path) || tombstone.Kind == "" && t.export.byKind {
 		return false
 	}
-	_, known := in.Config.Subjects.LastPlace(id)
+	_, known := in.searcher.PlaceOf(id)
 	return known
 }
 
