@@ -1910,6 +1910,9 @@ type EventCounts struct {
 	// Damaged The number of events omitted because they are corrupt on this node's disk.
 	Damaged *int64 `json:"damaged,omitempty"`
 
+	// Gaps The times from which events are missing, or may be: the newest 100.
+	Gaps *[]EventGap `json:"gaps,omitempty"`
+
 	// Missing Nodes that did not answer. Their events that are replicated to other nodes were counted.
 	Missing []MissingNode `json:"missing"`
 
@@ -1941,6 +1944,33 @@ type EventField struct {
 	Value Value `json:"value"`
 }
 
+// EventGap defines model for EventGap.
+type EventGap struct {
+	// From Its start. Absent for the beginning of the log.
+	From *time.Time `json:"from,omitempty"`
+
+	// Node The node's name.
+	//
+	// Examples: berlin
+	Node string `json:"node"`
+
+	// Path The receiver, or else where the node's contexts are.
+	//
+	// Examples: /sites/berlin/devices/syslog
+	Path string `json:"path"`
+
+	// Reason files (missing or damaged), restore, restart, crash, failover, or clock (its events may be misdated).
+	//
+	// Examples: restart
+	Reason string `json:"reason"`
+
+	// Receiver Only what was sent to the device at path is concerned.
+	Receiver *bool `json:"receiver,omitempty"`
+
+	// Until Its end.
+	Until time.Time `json:"until"`
+}
+
 // EventPage defines model for EventPage.
 type EventPage struct {
 	// Cursor There may be more events, even if this page is not full: pass this as the parameter after.
@@ -1951,6 +1981,9 @@ type EventPage struct {
 
 	// Events In the order that was asked for.
 	Events []Event `json:"events"`
+
+	// Gaps The times from which events of this node are missing, or may be: the newest 100.
+	Gaps *[]EventGap `json:"gaps,omitempty"`
 }
 
 // ExplainedHop defines model for ExplainedHop.
@@ -2921,7 +2954,7 @@ type MissingNode struct {
 	// Examples: /sites/berlin
 	Path string `json:"path"`
 
-	// Reason down (not connected), timeout (no complete answer in time), refused, version (too old to support searches), or damaged (it answered, but has lost event files).
+	// Reason down (not connected), timeout (no complete answer in time), refused, version (too old to support searches), or damaged (it answered, but has lost event files or was restored).
 	//
 	// Examples: down
 	Reason string `json:"reason"`
@@ -3576,6 +3609,9 @@ type SearchPage struct {
 
 	// Events In the order that was asked for.
 	Events []Event `json:"events"`
+
+	// Gaps The times from which events are missing, or may be: the newest 100.
+	Gaps *[]EventGap `json:"gaps,omitempty"`
 
 	// Missing Nodes that did not answer. Their events that are replicated to other nodes were searched.
 	Missing []MissingNode `json:"missing"`

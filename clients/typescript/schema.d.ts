@@ -2051,6 +2051,8 @@ export interface components {
              * @description The number of events omitted because they are corrupt on this node's disk.
              */
             damaged?: number;
+            /** @description The times from which events are missing, or may be: the newest 100. */
+            gaps?: components["schemas"]["EventGap"][];
             /** @description Nodes that did not answer. Their events that are replicated to other nodes were counted. */
             missing: components["schemas"]["MissingNode"][];
             /**
@@ -2083,6 +2085,35 @@ export interface components {
             /** @description In the JSON form of its type. */
             value: components["schemas"]["Value"];
         };
+        EventGap: {
+            /**
+             * Format: date-time
+             * @description Its start. Absent for the beginning of the log.
+             */
+            from?: string;
+            /**
+             * @description The node's name.
+             * @example berlin
+             */
+            node: string;
+            /**
+             * @description The receiver, or else where the node's contexts are.
+             * @example /sites/berlin/devices/syslog
+             */
+            path: string;
+            /**
+             * @description files (missing or damaged), restore, restart, crash, failover, or clock (its events may be misdated).
+             * @example restart
+             */
+            reason: string;
+            /** @description Only what was sent to the device at path is concerned. */
+            receiver?: boolean;
+            /**
+             * Format: date-time
+             * @description Its end.
+             */
+            until: string;
+        };
         EventPage: {
             /** @description There may be more events, even if this page is not full: pass this as the parameter after. */
             cursor?: string;
@@ -2093,6 +2124,8 @@ export interface components {
             damaged?: number;
             /** @description In the order that was asked for. */
             events: components["schemas"]["Event"][];
+            /** @description The times from which events of this node are missing, or may be: the newest 100. */
+            gaps?: components["schemas"]["EventGap"][];
         };
         ExplainedHop: {
             /** @description Whether this node allows it. */
@@ -2961,7 +2994,7 @@ export interface components {
              */
             path: string;
             /**
-             * @description down (not connected), timeout (no complete answer in time), refused, version (too old to support searches), or damaged (it answered, but has lost event files).
+             * @description down (not connected), timeout (no complete answer in time), refused, version (too old to support searches), or damaged (it answered, but has lost event files or was restored).
              * @example down
              */
             reason: string;
@@ -3570,6 +3603,8 @@ export interface components {
             damaged?: number;
             /** @description In the order that was asked for. */
             events: components["schemas"]["Event"][];
+            /** @description The times from which events are missing, or may be: the newest 100. */
+            gaps?: components["schemas"]["EventGap"][];
             /** @description Nodes that did not answer. Their events that are replicated to other nodes were searched. */
             missing: components["schemas"]["MissingNode"][];
             /**

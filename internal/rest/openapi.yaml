@@ -1688,6 +1688,11 @@ components:
           description: The number of events omitted because they are corrupt on this node's disk.
           format: int64
           type: integer
+        gaps:
+          description: "The times from which events are missing, or may be: the newest 100."
+          items:
+            $ref: "#/components/schemas/EventGap"
+          type: array
         missing:
           description: Nodes that did not answer. Their events that are replicated to other nodes were counted.
           items:
@@ -1731,6 +1736,40 @@ components:
         - type
         - value
       type: object
+    EventGap:
+      properties:
+        from:
+          description: Its start. Absent for the beginning of the log.
+          format: date-time
+          type: string
+        node:
+          description: The node's name.
+          examples:
+            - berlin
+          type: string
+        path:
+          description: The receiver, or else where the node's contexts are.
+          examples:
+            - /sites/berlin/devices/syslog
+          type: string
+        reason:
+          description: files (missing or damaged), restore, restart, crash, failover, or clock (its events may be misdated).
+          examples:
+            - restart
+          type: string
+        receiver:
+          description: Only what was sent to the device at path is concerned.
+          type: boolean
+        until:
+          description: Its end.
+          format: date-time
+          type: string
+      required:
+        - node
+        - path
+        - until
+        - reason
+      type: object
     EventPage:
       properties:
         cursor:
@@ -1744,6 +1783,11 @@ components:
           description: In the order that was asked for.
           items:
             $ref: "#/components/schemas/Event"
+          type: array
+        gaps:
+          description: "The times from which events of this node are missing, or may be: the newest 100."
+          items:
+            $ref: "#/components/schemas/EventGap"
           type: array
       required:
         - events
@@ -3003,7 +3047,7 @@ components:
             - /sites/berlin
           type: string
         reason:
-          description: down (not connected), timeout (no complete answer in time), refused, version (too old to support searches), or damaged (it answered, but has lost event files).
+          description: down (not connected), timeout (no complete answer in time), refused, version (too old to support searches), or damaged (it answered, but has lost event files or was restored).
           examples:
             - down
           type: string
@@ -3875,6 +3919,11 @@ components:
           description: In the order that was asked for.
           items:
             $ref: "#/components/schemas/Event"
+          type: array
+        gaps:
+          description: "The times from which events are missing, or may be: the newest 100."
+          items:
+            $ref: "#/components/schemas/EventGap"
           type: array
         missing:
           description: Nodes that did not answer. Their events that are replicated to other nodes were searched.

@@ -25,13 +25,16 @@
   const gaps = $derived(answer?.gaps ?? []);
   const damaged = $derived(
     nodes
-      .filter((node) => node.reason === 'damaged' && !gaps.some((gap) => gap.node === node.name && gap.reason === 'restore'))
+      .filter(
+        (node) => node.reason === 'damaged' && !gaps.some((gap) => gap.node === node.name && gap.reason === 'restore'),
+      )
       .map((node) => sites.titleOf(node.name)),
   );
 
   function describe(gap: EventGap): string {
     const when = gap.from ? `from ${exact(gap.from)} to ${exact(gap.until)}` : `before ${exact(gap.until)}`;
-    if (gap.reason === 'clock') return `${sites.titleOf(gap.node)} may have misdated its events ${when} (clock jumped).`;
+    if (gap.reason === 'clock')
+      return `${sites.titleOf(gap.node)} may have misdated its events ${when} (clock jumped).`;
     const what = gap.receiver ? `${gap.path} may have missed messages` : `${sites.titleOf(gap.node)} lacks its events`;
     return `${what} ${when} (${CAUSES[gap.reason] ?? gap.reason}).`;
   }
