@@ -35,7 +35,7 @@ func (l *Log) readExtent(ctx context.Context) (*extent.Extent, error) {
 
 // copyExtent stores the extent in node.db if that is due. The caller holds writing.
 func (l *Log) copyExtent(after extent.Counters, closing bool) error {
-	if l.replica {
+	if l.replica || l.byEntries {
 		return nil
 	}
 	was, w := &l.copied, l.active

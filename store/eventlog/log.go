@@ -72,6 +72,7 @@ type Log struct {
 	extent       *extent.File     // nil if none is kept
 	copied       extent.Extent    // what node.db has of it; zero until the log is open
 	copiedAt     time.Time
+	byEntries    bool      // it has begun to apply a cluster's entries, so that no extent is kept
 	filesChecked time.Time // when checkFiles last ran
 
 	reading   sync.RWMutex    // read-locked by readers of several segments; a merge only ever tries it

@@ -2,6 +2,7 @@ package eventlog
 
 import (
 	"context"
+	"errors"
 	"path/filepath"
 
 	"banyan/model"
@@ -30,7 +31,9 @@ func (l *Log) ApplyEntry(at store.Stamp, epoch model.Epoch, group []*Recording) 
 	l.writing.Lock()
 	defer l.writing.Unlock()
 	if l.extent != nil { // the entries store how far retention has come
-		if err := l.removeExtent(); err != nil {
+		l.byEntries = true
+		_, err := l.store.KeepExtent(l.cfg.Log, []byte{})
+		if err := errors.Join(err, l.removeExtent()); err != nil {
 			return nil, eventFailure("writing", err)
 		}
 	}
