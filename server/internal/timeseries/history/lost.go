@@ -97,8 +97,8 @@ func (h *History) noteStart(empty bool, at int64) {
 func (h *History) noteImport(ctx context.Context, points []archive.Point) {
 	h.origin.mu.Lock()
 	for _, p := range points {
-		if p.Time < h.origin.Since {
-			h.origin.Since, h.origin.unsaved = p.Time, true
+		if before := max(1, p.Time-1); before < h.origin.Since { // a gap at its very time would hide it in a copy
+			h.origin.Since, h.origin.unsaved = before, true
 		}
 	}
 	h.origin.mu.Unlock()
