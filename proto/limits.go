@@ -29,7 +29,7 @@ var fieldLimits = map[string]int{
 	"link.v1.FetchEventsRequest.ranges": 1024, "link.v1.FetchEventsResponse.pieces": 1024,
 	"link.v1.FetchEventsResponse.contexts": 65_536, "link.v1.FetchEventsResponse.words": 65_536, "link.v1.EventPiece.events": 65_536,
 	"link.v1.SearchRequest.asked": 64, "link.v1.SearchResponse.nodes": 10_000, "link.v1.CountResponse.nodes": 10_000, "link.v1.CountResponse.sources": 65_536,
-	"link.v1.CountResponse.contexts": 32_768, "link.v1.CountResponse.words": 65_536,
+	"link.v1.SearchResponse.gaps": 1_000, "link.v1.CountResponse.gaps": 1_000, "link.v1.CountResponse.contexts": 32_768, "link.v1.CountResponse.words": 65_536,
 	"link.v1.HistoryRequest.addresses": 1000, "link.v1.HistoryResponse.series": 1000, "link.v1.WithdrawnRequest.entries": 1000,
 	"link.v1.AuthorsRequest.updates": 4, "link.v1.AuthorsResponse.stored": 4096,
 	"link.v1.CopiedEvent.fields":   model.MaxEventFields,

@@ -84,6 +84,13 @@ func searchBombs() []*Bomb {
 				a.Nodes = append(a.Nodes, &linkv1.SearchedNode{Node: id, Outcome: math.MaxInt32})
 			}
 		}),
+		bomb("gaps that are none", "1,000 gaps of its own, of other nodes and of none, that end before they begin", []string{"EventGap"}, func(p *Peer, _ *linkv1.SearchRequest, a *linkv1.SearchResponse) {
+			id := p.ID()
+			for i := range 1_000 {
+				node := [][]byte{id[:], make([]byte, len(id)), nil}[i%3]
+				a.Gaps = append(a.Gaps, &linkv1.EventGap{Node: node, From: math.MaxInt64, Until: math.MinInt64, Reason: "none\x00"})
+			}
+		}),
 	}
 }
 
