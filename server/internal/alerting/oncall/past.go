@@ -20,15 +20,12 @@ const (
 	maxPastShifts = 2000
 )
 
-// pastSince is the first release that stores the past of rotas.
-var pastSince, _ = releases.Parse("0.7.0")
-
 func (s *Service) pastOf(ctx context.Context, path model.Path) (past rota.Past, err error) {
 	raw, found, err := s.cfg.Store.Record(ctx, pastSpace, path.String())
 	switch {
 	case err != nil:
 	case !found: // it has not changed since the upgrade
-		past.Changed = s.cfg.Releases.History().Reached(pastSince).Truncate(time.Second)
+		past.Changed = s.cfg.Releases.History().Reached(releases.Format7).Truncate(time.Second)
 	case json.Unmarshal(raw, &past) != nil:
 		past = rota.Past{Changed: s.cfg.Now().Truncate(time.Second)}
 	}

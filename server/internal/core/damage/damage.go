@@ -1,6 +1,6 @@
 // Package damage handles stored settings that fail their checksums: it disables their contexts, reports
-// them, and looks for new damage while the node runs. The store computes the checksums, and package
-// failover rebuilds a damaged member of a cluster.
+// them, and looks for new damage while the node runs. It does not compute the checksums, which the
+// store does, nor rebuild a damaged member of a cluster, which package failover does.
 package damage
 
 import (

@@ -28,6 +28,10 @@ const (
 // cursors and the log of changes.
 const Format6 = 6 * minor
 
+// Format7 is the first release that stores the past of rotas, and shows the events of removed devices at their
+// last paths.
+const Format7 = 7 * minor
+
 // Parse reads a release such as "0.5.0".
 func Parse(text string) (Release, error) {
 	var a, b, c Release

@@ -15,8 +15,6 @@ import (
 // what was removed until then stays as it was.
 const upgradeSpace, lastChangeKey = "upgrade", "removals-without-place"
 
-var firstWithPlaces, _ = releases.Parse("0.7.0")
-
 // PlaceOf returns where the events of a context are shown that is not in the tree.
 func (s *Searcher) PlaceOf(id model.ContextID) (subjects.Place, bool) {
 	if tombstone, removed := s.Tree.Removed(id); !removed || tombstone.Change <= s.withoutPlace.Load() {
@@ -27,7 +25,7 @@ func (s *Searcher) PlaceOf(id model.ContextID) (subjects.Place, bool) {
 
 // findUpgrade sets withoutPlace. While the release before may run again, that is every change so far.
 func (s *Searcher) findUpgrade(ctx context.Context) error {
-	if !s.Releases.History().Predates(firstWithPlaces.String()) {
+	if !s.Releases.History().Predates(releases.Format7.String()) {
 		return nil
 	}
 	stored, _, err := s.Store.Record(ctx, upgradeSpace, lastChangeKey)
@@ -37,7 +35,7 @@ func (s *Searcher) findUpgrade(ctx context.Context) error {
 	}
 
 	s.withoutPlace.Store(s.Tree.ChangeHead())
-	if !s.Releases.AllRun(firstWithPlaces) {
+	if !s.Releases.AllRun(releases.Format7) {
 		return nil
 	}
 	record := store.PutRecord{Space: upgradeSpace, Key: lastChangeKey, Value: strconv.AppendUint(nil, s.withoutPlace.Load(), 10)}
