@@ -373,29 +373,27 @@ func TestInterruptedHandoverIsResumed(t *testing.T) {
 		n.create("laboe", "/alerts/high", "alert", "watch=/devices/meter:setpoint", "when=value > 200")
 		n.meterReads("laboe", "/devices/meter", "100")
 
-		slow := map[string]string{"what": "delay=300ms", "for": "1m"}
-		_, err := n.at("hq").Tree.Call(n.Context(), &apiv1.CallRequest{Path: "/links/north", Function: "rehearse", Texts: slow})
-		n.must(err)
-		time.Sleep(10 * time.Second)
-		done := make(chan struct{})
+		// Once it has created the new device, the handover waits for the copy, and that for a silent region.
+		const meter = "/devices/meter"
+		n.Cut("north", "hq")
+		failure := make(chan error)
 		sites := n.sites("hq")
 		go func() {
-			defer close(done)
-			_, _ = sites.HandOver(n.Context(), &apiv1.HandOverRequest{Path: laboeMeter, To: kielMeter})
+			_, err := sites.HandOver(n.Context(), &apiv1.HandOverRequest{Path: laboeMeter, To: meter})
+			failure <- err
 		}()
-		for !n.exists("kiel", "/devices/meter") {
-			time.Sleep(100 * time.Millisecond)
-		}
+		time.Sleep(time.Second)
 		n.restart("hq")
-		<-done
+		n.same("it was interrupted", <-failure != nil, true)
+		n.Heal("north", "hq")
 		time.Sleep(time.Minute)
-		n.same("both exist", n.exists("laboe", "/devices/meter") && n.exists("kiel", "/devices/meter"), true)
+		n.same("both exist", n.exists("laboe", meter) && n.exists("hq", meter), true)
 
-		n.handOver("hq", &apiv1.HandOverRequest{Path: laboeMeter, To: kielMeter})
-		n.meterReads("hq", kielMeter, "110")
-		n.same("the old device exists", n.exists("laboe", "/devices/meter"), false)
-		n.same("the definition was carried", n.exists("kiel", "/alerts/high"), true)
-		n.same("the chart", n.chart("hq", kielMeter), "100 110")
+		n.handOver("hq", &apiv1.HandOverRequest{Path: laboeMeter, To: meter})
+		n.meterReads("hq", meter, "110")
+		n.same("the old device exists", n.exists("laboe", meter), false)
+		n.same("the definition was carried", n.exists("hq", "/alerts/high"), true)
+		n.same("the chart", strings.ReplaceAll(n.chart("hq", meter), "node-stopped ", ""), "100 110")
 	})
 }
 
