@@ -99,7 +99,8 @@ func (d *discovered) markUnconfirmed(m *message) {
 // was once reported, and a contact may never be asked for or change, so there it always counts.
 func (d *discovered) isConfirmed(field string, known doubt, changesNothing bool) bool {
 	isPrompt := time.Since(known.since) < reportWithin
-	return d.zigbee.wasRequested(d.topic, field) || changesNothing && (isPrompt || !known.isEcho)
+	isOwnReport := changesNothing && (isPrompt || !known.isEcho)
+	return d.zigbee.wasRequested(d.topic, field) || isOwnReport
 }
 
 // echoes returns the values that are only echoes, by field.

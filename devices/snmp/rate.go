@@ -79,7 +79,8 @@ func (c *counter) next(r reading, at *moment, maxRate float64) (rate float64, qu
 func (c *counter) nearWrap(seconds float64) bool {
 	left := float64(math.MaxUint32 - uint32(c.value))
 	burstFits := !c.rated || left < c.peak*seconds
-	return left < 1<<24 && burstFits || c.rated && left < 4*c.rate*seconds
+	reachedAtLastRate := c.rated && left < 4*c.rate*seconds
+	return reachedAtLastRate || left < 1<<24 && burstFits
 }
 
 func (c *counter) last() (float64, model.Quality) {

@@ -84,7 +84,7 @@ func searchBombs() []*Bomb {
 				a.Nodes = append(a.Nodes, &linkv1.SearchedNode{Node: id, Outcome: math.MaxInt32})
 			}
 		}),
-		bomb("gaps that are none", "1,000 gaps of its own, of other nodes and of none, that end before they begin", []string{"EventGap"}, func(p *Peer, _ *linkv1.SearchRequest, a *linkv1.SearchResponse) {
+		bomb("invalid gaps", "1,000 gaps that end before they begin, with its own node ID, a foreign one or none", []string{"EventGap"}, func(p *Peer, _ *linkv1.SearchRequest, a *linkv1.SearchResponse) {
 			id := p.ID()
 			for i := range 1_000 {
 				node := [][]byte{id[:], make([]byte, len(id)), nil}[i%3]

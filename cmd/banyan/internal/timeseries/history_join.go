@@ -1,6 +1,8 @@
 package timeseries
 
 import (
+	"context"
+
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/devices"
 	"banyan/model"
@@ -22,17 +24,7 @@ configure on the device.`,
 		Example:           `  banyan history join /devices/meter`,
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.CompletePath,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			path, err := cli.ParsePath(cmd, args)
-			if err != nil {
-				return err
-			}
-			ctx, client, stop, err := c.Connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
-
+		RunE: cli.ConnectedFor(c, cli.ParsePath, func(ctx context.Context, client *cli.Client, path model.Path) error {
 			earlier, err := cli.EarlierDevice(ctx, client, path)
 			if err != nil {
 				return err
@@ -46,6 +38,6 @@ configure on the device.`,
 				return err
 			}
 			return c.PrintDone(path.String()+" continues the history of the earlier device", cli.DoneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
-		},
+		}),
 	}
 }

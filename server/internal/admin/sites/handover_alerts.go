@@ -19,8 +19,11 @@ func (h *handover) handlingOfAlerts() (all handling) {
 	for _, a := range h.cfg.Alerts() {
 		row, isOfDevice := h.move.From.Below(a.Path)
 		isHandled := a.AcknowledgedBy != "" || a.AssignedTo != "" || a.ShelvedUntil != 0
-		if !a.Active || !isOfDevice || !isHandled || len(all.here)+len(all.atNewOwner) == checks.MaxHandled {
+		if !a.Active || !isOfDevice || !isHandled {
 			continue
+		}
+		if len(all.here)+len(all.atNewOwner) >= checks.MaxHandled {
+			break
 		}
 
 		one := checks.Handling{

@@ -113,7 +113,9 @@ func (h *handover) carryOne(ctx context.Context, dryRun bool, c *tree.Context, m
 		}
 	}
 
-	if twin, there := h.cfg.Tree.Lookup(at); there && h.resumes && twin.Schema.Kind == c.Schema.Kind && h.namesNewDevice(&twin, newRoot) {
+	twin, there := h.cfg.Tree.Lookup(at)
+	hasTwin := there && twin.Schema.Kind == c.Schema.Kind
+	if h.resumes && hasTwin && h.namesNewDevice(&twin, newRoot) { // it was carried before the interruption
 		return ""
 	}
 	if err := h.apply(ctx, dryRun, create); err != nil {

@@ -94,7 +94,10 @@ func (t *tracker) advance(now model.Time) time.Duration {
 // sample counts a good sample as a report, unless it repeats the last one, as after a link
 // reconnects.
 func (m *Monitor) sample(t *tracker, now model.Time, s model.Sample) {
-	if t.Rhythm == nil || s.Source == t.Source || s.Quality.Level != model.Good && !t.isSignOfLife(now, s) {
+	if t.Rhythm == nil || s.Source == t.Source {
+		return
+	}
+	if s.Quality.Level != model.Good && !t.isSignOfLife(now, s) {
 		return
 	}
 	if !t.WasGood && (t.unfit || isNaN(s.Value.Type(), s.Value.Bits())) {
@@ -119,7 +122,8 @@ func (t *tracker) isSignOfLife(now model.Time, s model.Sample) bool {
 	q := t.group.equipment
 	isOfMQTT := q.subject != q.source
 	isRecent := s.Source > t.Source && time.Duration(now-s.Source) < time.Minute
-	return isOfMQTT && t.WasGood && isRecent && s.Quality == model.QualityStale
+	isOnlyDoubted := t.WasGood && s.Quality == model.QualityStale
+	return isOfMQTT && isRecent && isOnlyDoubted
 }
 
 // mayReplay reports whether a source is connecting to its broker, which then sends the retained
