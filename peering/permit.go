@@ -36,6 +36,14 @@ func (p *Permit) equal(other *Permit) bool {
 		slices.EqualFunc(p.Patterns, other.Patterns, model.Pattern.Equal)
 }
 
+// mayAdmitMore reports whether p can accept a node that an earlier permit rejected.
+func (p *Permit) mayAdmitMore(than *Permit) bool {
+	higherLimits := p.Nodes > than.Nodes || p.Hops > than.Hops || than.Closed && !p.Closed
+	otherPaths := len(than.Patterns) > 0 && !slices.EqualFunc(p.Patterns, than.Patterns, model.Pattern.Equal)
+	admitted := slices.ContainsFunc(than.Revoked, func(id model.NodeID) bool { return !slices.Contains(p.Revoked, id) })
+	return higherLimits || otherPaths || admitted
+}
+
 // maxRefusedNodes limits how many rejected nodes are listed.
 const maxRefusedNodes = 32
 
@@ -74,7 +82,7 @@ func (m *Mirror) applyPolicy() (permit *linkv1.Permit, changed, wider bool) {
 	before, first := m.enrol.permit, m.admitted == nil
 	m.admitted = allowed
 	if first || !before.equal(&allowed.Permit) {
-		wider = len(m.enrol.refused) > 0
+		wider = len(m.enrol.refused) > 0 || !first && allowed.Permit.mayAdmitMore(&before) // a restart forgets what was refused
 		m.enrol.permit, m.enrol.refused = allowed.Permit, nil
 		m.evict()
 	}

@@ -189,6 +189,22 @@ func TestOneConsumerNarrowsNothingForOthers(t *testing.T) {
 	}
 }
 
+func TestNodeThatIsAdmittedAfterARestartReturns(t *testing.T) {
+	t.Parallel()
+	hq, north, berlin := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "berlin")
+	linkUp(north, hq, "north", "/north", "view")
+	linkUp(berlin, north, "berlin", "/berlin", "view")
+	const deep = "/north/berlin/system:name"
+	hq.waits(deep, is("berlin good"))
+	hq.call("/links", "revoke_node", textArgument("node", "berlin"))
+	hq.waits(deep, is("absent"))
+
+	hq.restartAt("hq", hq.LinksAddress())
+	hq.waits("/north/system:name", is("north good"))
+	hq.call("/links", "admit_node", textArgument("node", "berlin"))
+	hq.waits(deep, is("berlin good"))
+}
+
 // Nodes that are revoked at the same time are all revoked.
 func TestRevokedAtOnce(t *testing.T) {
 	needs.Time(t)
