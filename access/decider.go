@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -24,6 +25,8 @@ type Config struct {
 	Foreign map[Person]*Policy // restrictions on users of other nodes; unlisted users get the peer's full grant
 	Grants  map[string]*Grant  // by link name
 	Areas   Areas              // protected regardless of rules; an empty area means the default
+
+	Unlisted *Policy // if set, it restricts the users of other nodes who are not in Foreign
 
 	Authors  map[AuthorKey]*Restriction // for stored principals; an unlisted one has no rights
 	Subjects Subjects                   // nil if only paths decide
@@ -60,6 +63,7 @@ type Decider struct {
 	node                  string
 	people                map[string]*Policy
 	foreign               map[Person]*Policy
+	unlisted              *Policy
 	grants                map[string]*Grant
 	authors               map[AuthorKey]*Restriction
 	links, users, ownNode area
@@ -75,7 +79,7 @@ func New(cfg Config) (*Decider, error) {
 	return &Decider{
 		node: cfg.Node, people: maps.Clone(cfg.People), foreign: maps.Clone(cfg.Foreign), grants: maps.Clone(cfg.Grants),
 		links: areas.Links.compile(), users: areas.People.compile(), ownNode: areas.Node.compile(), authors: maps.Clone(cfg.Authors),
-		subjects: cfg.Subjects,
+		subjects: cfg.Subjects, unlisted: cfg.Unlisted,
 	}, nil
 }
 
@@ -257,6 +261,9 @@ func (d *Decider) decideLink(q *Question, out *Decision) {
 	d.applyForeignRules(e, out)
 }
 
+// foreignPolicy returns what restricts a user of another node, or nil.
+func (d *Decider) foreignPolicy(person Person) *Policy { return cmp.Or(d.foreign[person], d.unlisted) }
+
 // applyForeignRules applies a foreign user's rules to what the grant allows. The rules can remove
 // the right to act, but never the right to view.
 func (d *Decider) applyForeignRules(e *Entity, out *Decision) {
@@ -264,7 +271,7 @@ func (d *Decider) applyForeignRules(e *Entity, out *Decision) {
 		out.Cause = CauseNobody
 		return
 	}
-	policy := d.foreign[out.Person]
+	policy := d.foreignPolicy(out.Person)
 	if policy == nil {
 		return
 	}

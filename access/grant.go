@@ -58,7 +58,7 @@ func (d *Decider) guaranteed(who *Principal, pattern model.Pattern) model.Right 
 	if lowest >= model.RightOperate && !who.Chain.Person.valid() {
 		lowest = model.RightView
 	}
-	if policy := d.foreign[who.Chain.Person]; policy != nil && lowest >= model.RightOperate {
+	if policy := d.foreignPolicy(who.Chain.Person); policy != nil && lowest >= model.RightOperate {
 		lowest = max(min(lowest, policy.guaranteed(pattern)), model.RightView)
 	}
 	switch {

@@ -83,7 +83,7 @@ func (d *Decider) alternativesOf(who *Principal) (ways [][]Filter) {
 	}
 	if !who.Chain.Person.valid() {
 		common = append(common, (&Policy{}).orView().filter())
-	} else if policy := d.foreign[who.Chain.Person]; policy != nil {
+	} else if policy := d.foreignPolicy(who.Chain.Person); policy != nil {
 		common = append(common, policy.orView().filter())
 	}
 

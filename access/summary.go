@@ -119,7 +119,8 @@ func (s *Selection) hidesSummaries(e *Entity) bool {
 // mayOmitBelow reports whether the export's kinds can leave out what the summaries of a kind are about.
 func (p *part) mayOmitBelow(of *model.Traits) bool {
 	for omitted := range p.except {
-		if omitted == "folder" || model.IsPart(omitted) || of.Counts != nil && of.Counts(omitted) {
+		alwaysCounted := omitted == "folder" || model.IsPart(omitted)
+		if alwaysCounted || of.Counts != nil && of.Counts(omitted) {
 			return true
 		}
 	}

@@ -8,12 +8,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"banyan/access"
 	"banyan/internal/doctor"
 	"banyan/model"
+	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/damage"
+	"banyan/server/internal/core/router"
 	"banyan/store"
 )
 
@@ -142,5 +145,55 @@ func TestSwitchesForDamagedContextsExist(t *testing.T) {
 				t.Errorf("the kind %s has no setting %s of type %s", kind, name, v.Type())
 			}
 		}
+	}
+}
+
+func TestDamagedListOfRevokedNodesLetsNoneBackIn(t *testing.T) {
+	t.Parallel()
+	hq, north, stolen := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "stolen")
+	linkUp(north, hq, "north", "/north", "view")
+	linkUp(stolen, north, "stolen", "/stolen", "view")
+	hq.waits("/north/stolen/system:name", is("stolen good"))
+	hq.call("/links", "revoke_node", textArgument("node", "stolen"))
+	hq.waits("/north/stolen/system:name", is("absent"))
+
+	address := hq.LinksAddress()
+	hq.stop()
+	hq.damageSettings("/links", "revoked_nodes")
+	hq.startAt("hq", address)
+	hq.waits("/north/system:name", is("north good"))
+	createFromText(t, stolen.Node, "/devices/sim", "simulator")
+	hq.waits("/mounts/north:refused", func(v string) bool { return strings.Contains(v, "stolen (") })
+	if hq.has("/north/stolen/devices/sim") || hq.peers.CheckRevoked(stolen.ID()) == nil {
+		t.Error("the revoked node is accepted")
+	}
+	another := router.Request{Op: controller.OpCall, Path: controller.LinksPath, Name: "revoke_node", Arguments: []model.Argument{textArgument("node", "north")}}
+	if _, err := hq.execute(another); model.KindOf(err) != model.KindCorrupt {
+		t.Errorf("the damaged list is replaced without its entries: %v", err)
+	}
+
+	hq.set("/links", "revoked_nodes", model.Value{})
+	hq.waits("/north/stolen/system:name", is("stolen good"))
+}
+
+func TestDamagedNameOfAForeignUserLiftsNoRestriction(t *testing.T) {
+	t.Parallel()
+	hq, site := makeNode(t, "hq"), makeNode(t, "site")
+	linkUp(site, hq, "site", "/site", "configure")
+	createFromText(t, site.Node, "/devices/sim", "simulator")
+	createFromText(t, site.Node, "/users/admin-at-hq", controller.KindForeign, "person=admin@hq")
+	site.set("/users/admin-at-hq", "rules", auth.RulesValue([]access.Rule{rule("/**", model.RightView)}))
+
+	site.stop()
+	site.damageSettings("/users/admin-at-hq", "person")
+	site.start("site")
+	change := setRequest("/site/devices/sim", "poll_interval", model.Duration(time.Minute))
+	var err error
+	hq.until("the site answers", func() bool {
+		_, err = hq.execute(change)
+		return err == nil || model.KindOf(err) == model.KindDenied
+	})
+	if err == nil {
+		t.Error("the user is no longer restricted")
 	}
 }

@@ -100,7 +100,8 @@ func (p *Policies) readForeign(view controller.View, cfg *access.Config) {
 		}
 		person, err := access.ParsePerson(c.SettingNamed(SettingPerson).Text())
 		if err != nil {
-			p.log.Error("a foreign user cannot be used", "user", c.Path, "error", err)
+			p.log.Error("a foreign user cannot be read, so those without rules of their own may only view", "user", c.Path, "error", err)
+			cfg.Unlisted, _ = access.NewPolicy(nil)
 			continue
 		}
 		policy, err := policyOf(&c, nil, nil)

@@ -116,6 +116,12 @@ func (l *Links) revokedNodes() (list []tree.Hop) {
 	return list
 }
 
+// checkRevokedList returns an error if the stored list of revoked nodes is damaged. Any node could be in it.
+func (l *Links) checkRevokedList() error {
+	c, _ := l.Tree.Lookup(controller.LinksPath)
+	return l.Store.CheckSetting(c.ID, SettingRevokedIDs)
+}
+
 // ownPolicy returns the policy in a mount's settings, and when it closes to new nodes.
 func (l *Links) ownPolicy(c *tree.Context) (peering.Permit, model.Time) {
 	p := peering.Free()
@@ -138,7 +144,8 @@ func (l *Links) ownPolicy(c *tree.Context) (peering.Permit, model.Time) {
 		}
 	}
 	until := c.SettingNamed(settingEnrolUntil).Time()
-	p.Closed = until != 0 && model.TimeOf(l.Config.Now()) > until
+	isDamaged := l.checkRevokedList() != nil || l.Store.CheckSetting(c.ID, "") != nil
+	p.Closed = isDamaged || until != 0 && model.TimeOf(l.Config.Now()) > until
 	return p, until
 }
 
@@ -378,6 +385,9 @@ func (l *Links) CheckEnrol(path model.Path) (refused error) {
 
 // CheckRevoked refuses a node that this node has revoked, or that all its consumers have.
 func (l *Links) CheckRevoked(node model.NodeID) error {
+	if l.checkRevokedList() != nil {
+		return model.Errorf(model.KindUnavailable, "%s accepts no new nodes until its list of revoked nodes is repaired", l.Self.Name)
+	}
 	by := ""
 	if slices.Contains(l.RevokedIDs(), node) {
 		by = l.Self.Name

@@ -153,6 +153,9 @@ func (l *Links) setRevoked(ctx context.Context, change func([]tree.Hop) ([]tree.
 	if !exists {
 		return nil, model.Errorf(model.KindNotFound, "there are no links")
 	}
+	if err := l.checkRevokedList(); err != nil {
+		return nil, err // a change would replace the list by one without its earlier entries
+	}
 	list, node, err := change(l.revokedNodes())
 	if err != nil {
 		return nil, err
