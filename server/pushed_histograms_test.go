@@ -110,7 +110,7 @@ func TestNativeHistogramsGiveWhatPrometheusDoes(t *testing.T) {
 			}
 		}
 	}
-	const exact, oneBucket = 1 + 1e-12, 1.19
+	const exact, oneBucket, extrapolated = 1 + 1e-12, 1.19, 1.1
 	for _, prometheusNames := range []bool{false, true} {
 		(&linkedNode{Node: n.Node, t: t}).set("/system", "prometheus_names", model.Bool(prometheusNames))
 		for _, q := range []string{"0.1", "0.5", "0.9", "0.99"} {
@@ -122,6 +122,7 @@ func TestNativeHistogramsGiveWhatPrometheusDoes(t *testing.T) {
 		for _, text := range []string{"histogram_count(sum(rate(x[40s])))", "sum(histogram_sum(increase(x[40s])))", "count(x)"} {
 			compare(text, text, exact)
 		}
+		compare("sum(increase(x_count[40s]))", "histogram_count(sum(increase(x[40s])))", extrapolated)
 		compare("sum(x_count)", "histogram_count(sum(x))", exact)
 		compare("sum(x_sum)", "histogram_sum(sum(x))", exact)
 		compare(`sum(x_bucket{le="8.0"}) / sum(x_count)`, "histogram_fraction(0, 8, sum(x))", exact)

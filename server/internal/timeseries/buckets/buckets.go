@@ -102,6 +102,30 @@ func (s Steps) Restore(form Form) *histogram.FloatHistogram {
 	return h
 }
 
+// HidesReset reports whether a bucket has fallen since an earlier time, although the count has not.
+func (s Steps) HidesReset(before Steps, form Form) bool {
+	if strings.HasSuffix(string(form), "-gauge") || s[len(s)-1].Count < before[len(before)-1].Count {
+		return false
+	}
+
+	// A change of scale leaves some bounds that both have. What was added below one is also below the next.
+	added := 0.0
+	for len(s) > 0 && len(before) > 0 {
+		switch now, then := s[0], before[0]; {
+		case now.Bound < then.Bound:
+			s = s[1:]
+		case now.Bound > then.Bound:
+			before = before[1:]
+		case now.Count-then.Count < added:
+			return true
+		default:
+			added = now.Count - then.Count
+			s, before = s[1:], before[1:]
+		}
+	}
+	return false
+}
+
 // Valid reports whether the bounds rise to +Inf, and the counts never fall.
 func (s Steps) Valid() bool {
 	last := Step{Bound: math.Inf(-1)}

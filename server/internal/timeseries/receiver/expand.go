@@ -125,9 +125,27 @@ func (e *expansion) addCumulative(st *stream, p *wire.Point) {
 
 	all := e.samplesOf(p, totalsOf(p), p.Time())
 	if e.reserve(p, all) {
+		e.showReset(st, p, all[len(p.Steps):])
 		e.write(st, all)
 	} else { // the count and the sum are right without the buckets
 		e.batch.Series = append(e.batch.Series, all[len(p.Steps):]...)
+	}
+}
+
+// showReset lets the count and the sum of a native histogram pass through 0 if only its buckets show
+// that it was reset. A sender's start time is no evidence: a collector's restart moves it too.
+func (e *expansion) showReset(st *stream, p *wire.Point, countAndSum []wire.Series) {
+	before := st.previous
+	if p.Form == "" || p.Time()-1 <= st.written {
+		return
+	}
+	st.previous = p.Steps
+	if before == nil || !p.Steps.HidesReset(before, p.Form) {
+		return
+	}
+	for _, s := range countAndSum {
+		s.Samples = []wire.Sample{{Time: p.Time() - 1}}
+		e.out = append(e.out, s)
 	}
 }
 

@@ -22,6 +22,8 @@ type stream struct {
 	ended   bool              // the newest samples are markers
 	current bool              // it agrees with history
 
+	previous buckets.Steps // of the newest cumulative point; nil if it is only known from history
+
 	// The rest is for deltas.
 	totals
 	counted int64       // the end of the last interval in the totals; 0 if it is only known from history
