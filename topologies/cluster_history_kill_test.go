@@ -165,7 +165,7 @@ nodes:
 	})
 }
 
-func TestHeavyClusterReportsAFollowersMissingFile(t *testing.T) {
+func TestHeavyClusterReplacesOrReportsAMissingFile(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
 	c := upClusters(t, `
@@ -173,30 +173,45 @@ network: damaged
 nodes:
   site: {members: 3, devices: {/devices/sim: {kind: simulator, points: 60, poll_interval: 200ms}}}
 `)
-	follower := (c.whole("site") + 1) % 3
-	var files []string
 	policies := 0
-	c.until("the follower has a file of blocks", func() error {
-		policies++ // a change of history's settings starts a compaction
-		c.create("site", fmt.Sprint("/history/p", policies), "history-policy", map[string]model.Value{"paths": model.String("/none")})
-		time.Sleep(2 * time.Second)
-		files, _ = filepath.Glob(filepath.Join(c.dir("site", follower), "history.db-blocks", "*.seg"))
-		if len(files) == 0 {
-			return errors.New("it has none")
+	filesOfBlocks := func() (first [3]string) {
+		c.until("each member has a file of blocks", func() error {
+			policies++ // a change of history's settings starts a compaction
+			c.create("site", fmt.Sprint("/history/p", policies), "history-policy", map[string]model.Value{"paths": model.String("/none")})
+			time.Sleep(2 * time.Second)
+			for i := range first {
+				files, _ := filepath.Glob(filepath.Join(c.dir("site", i), "history.db-blocks", "*.seg"))
+				if len(files) == 0 {
+					return errors.New("one has none")
+				}
+				first[i] = files[0]
+			}
+			return nil
+		})
+		time.Sleep(time.Second) // until the files are committed
+		return first
+	}
+
+	follower := (c.whole("site") + 1) % 3
+	lost := filesOfBlocks()[follower]
+	c.kill("site", follower)
+	c.must(os.Remove(lost))
+	c.whole("site")
+	c.until("the follower has repaired itself", func() error {
+		log, _ := os.ReadFile(c.logFile("site", follower))
+		if !strings.Contains(string(log), "replaced from another member; check the disk: file="+filepath.Base(lost)) {
+			return errors.New("its log does not say so")
 		}
 		return nil
 	})
-
-	time.Sleep(time.Second) // until the file is committed
-	c.kill("site", follower)
-	c.must(os.Remove(files[0]))
-	c.whole("site")
-	c.reads("site", "/system:history_limited", containing(filepath.Base(files[0])))
-
-	c.kill("site", follower)
-	for _, suffix := range []string{"", "-wal", "-shm", "-blocks"} {
-		c.must(os.RemoveAll(filepath.Join(c.dir("site", follower), "history.db"+suffix)))
-	}
-	c.whole("site")
 	c.reads("site", "/system:history_limited", func(text string) bool { return text == "" })
+
+	// No member can supply the others, so the leader reports what its followers lack.
+	files := filesOfBlocks()
+	for i, file := range files {
+		c.kill("site", i)
+		c.must(os.Remove(file))
+	}
+	follower = (c.whole("site") + 1) % 3
+	c.reads("site", "/system:history_limited", containing(filepath.Base(files[follower])))
 }
