@@ -14,6 +14,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/bacnet"
 	"banyan/internal/testing/needs"
+	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server"
 	"banyan/topologies/internal/refbuilding"
@@ -120,8 +121,13 @@ func (q *quietRun) watch(node, pattern string) {
 	q.create(node, "/alerts/everything", "alert", "watch="+pattern, "critical_at=1e30")
 }
 
-// expectNoBlindLimit lets time pass: a week with TRIALS=full, or as long as QUIET_FOR says.
-func (q *quietRun) expectNoBlindLimit(length time.Duration) {
+// expectQuiet lets time pass: a week with TRIALS=full, or as long as QUIET_FOR says. QUIET_POLL makes
+// the devices that are polled more often take that interval. Only the named alerts may be raised.
+func (q *quietRun) expectQuiet(length time.Duration, alerts ...string) {
+	if interval, err := time.ParseDuration(os.Getenv("QUIET_POLL")); err == nil {
+		q.slowPolls(interval)
+	}
+	settled := time.Now().Add(10 * time.Minute).Truncate(5 * time.Minute)
 	if chosen, err := time.ParseDuration(os.Getenv("QUIET_FOR")); err == nil {
 		length = chosen
 	} else if os.Getenv("TRIALS") == "full" {
@@ -129,9 +135,25 @@ func (q *quietRun) expectNoBlindLimit(length time.Duration) {
 	}
 	time.Sleep(length)
 
+	for place, c := range q.clients { // their sessions may have expired
+		defer c.Close()
+		delete(q.clients, place)
+	}
 	for _, node := range q.topology.Names() {
 		for _, message := range q.blindLimitsRaised(node) {
 			q.Errorf("%s raised: %s", node, message)
+		}
+		q.expectNoDoubt(node, settled, alerts...)
+	}
+}
+
+func (q *quietRun) slowPolls(interval time.Duration) {
+	for _, node := range q.topology.Names() {
+		devices, _ := q.Node(node).Tree().Snapshot(model.MustPath("/devices"))
+		for _, c := range devices {
+			if now := c.SettingNamed("poll_interval"); !now.IsNone() && now.Duration() < interval {
+				q.set(node, c.Path.String()+":poll_interval", interval.String())
+			}
 		}
 	}
 }
@@ -169,7 +191,7 @@ func TestHeavyReferenceSiteHasNoBlindLimit(t *testing.T) {
 	inQuietRun(t, oneNode, switches, func(q *quietRun) {
 		q.add("berlin", "snmp")
 		q.watch("berlin", "/devices/**:*")
-		q.expectNoBlindLimit(time.Hour)
+		q.expectQuiet(time.Hour)
 
 		q.set("berlin", "/devices/ups-01:timeout", "200ms") // a timeout passes in real time
 		q.must(q.site.Inject("ups-01", refsite.Dead))
@@ -183,7 +205,7 @@ func TestHeavyBuildingHasNoBlindLimit(t *testing.T) {
 	inQuietRun(t, oneNode, 1, func(q *quietRun) {
 		q.add("berlin", "bacnet")
 		q.watch("berlin", "/devices/**:*")
-		q.expectNoBlindLimit(6 * time.Hour)
+		q.expectQuiet(6 * time.Hour)
 
 		q.set("berlin", "/devices/ahu1:instance", "9") // which does not answer
 		q.expectOneBlindLimit("berlin")
@@ -219,6 +241,6 @@ func TestHeavyDemoHasNoBlindLimit(t *testing.T) {
 				q.Error(err)
 			}
 		})
-		q.expectNoBlindLimit(20 * time.Minute)
+		q.expectQuiet(20*time.Minute, "bearing-hot", "door-forced")
 	})
 }

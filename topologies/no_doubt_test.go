@@ -1,0 +1,66 @@
+package topologies
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/tree"
+)
+
+// lostSensor is the one value of the building that is meant to be bad.
+const lostSensor = "/devices/room-103/analog-input-2:value"
+
+// expectNoDoubt checks that a healthy node has raised only some alerts, and has marked nothing since
+// a time as stale, estimated or missing.
+func (q *quietRun) expectNoDoubt(node string, since time.Time, alerts ...string) {
+	events, err := q.at(node).Events.Search(q.Context(), &apiv1.SearchRequest{Filter: &apiv1.EventFilter{Name: "alert_raised"}, Log: "alert", Limit: 1000})
+	q.must(err)
+	for _, e := range events.GetEvents() {
+		if !slices.ContainsFunc(alerts, func(name string) bool { return strings.Contains(e.GetPath(), "/alerts/"+name) }) {
+			q.Errorf("%s raised %s: %s", node, e.GetPath(), e.GetMessage())
+		}
+	}
+	events, err = q.at(node).Events.Search(q.Context(), &apiv1.SearchRequest{Limit: 1})
+	if q.must(err); len(events.GetGaps()) > 0 {
+		q.Errorf("%s has the gaps %v", node, events.GetGaps())
+	}
+
+	var numbers, meters []model.Address
+	q.Node(node).Tree().Walk(model.MustPath("/devices"), nil, func(c *tree.Context) bool {
+		for _, v := range c.Schema.Variables {
+			if v.Type == model.TypeFloat64 || v.Type == model.TypeInt64 {
+				numbers = append(numbers, model.Address{Path: c.Path, Name: v.Name})
+			}
+			if v.Unit == "kWh" {
+				meters = append(meters, model.Address{Path: c.Path, Name: v.Name})
+			}
+		}
+		return true
+	})
+
+	from, rollups := since.Format(time.RFC3339), 0
+	for _, address := range numbers {
+		past, err := q.at(node).History.History(q.Context(), &apiv1.HistoryRequest{Address: address.String(), From: from, Step: "5m"})
+		q.must(err)
+		rollups += len(past.GetRollups())
+		isCertain := func(r *apiv1.HistoryRollup) bool { return !r.GetGap() && !r.GetEstimated() }
+		doubts := slices.DeleteFunc(past.GetRollups(), isCertain)
+		if doubted := len(doubts)+len(past.GetWarnings()) > 0; doubted != (address.String() == lostSensor) {
+			q.Errorf("%s at %s has %d doubted rollups: %v %q", address, node, len(doubts), doubts[:min(len(doubts), 1)], past.GetWarnings())
+		}
+	}
+	for _, meter := range meters {
+		period := "&period=" + time.Since(since).Truncate(time.Minute).String()
+		bill := q.report(node, "type=consumption&step=none&paths="+meter.Path.String()+"&variables="+meter.Name+period)
+		if !strings.Contains(bill, ",complete") || strings.Contains(bill, "# Incomplete") {
+			q.Errorf("the bill of %s at %s is doubted:\n%s", meter, node, bill)
+		}
+	}
+	if rollups == 0 && len(numbers) > 100 {
+		q.Errorf("%s has no history", node)
+	}
+	q.Logf("%s: %d numbers with %d rollups, %d meters", node, len(numbers), rollups, len(meters))
+}
