@@ -507,3 +507,39 @@ func (n *linkedNode) oracle(name string) (messages []string) {
 	slices.Sort(messages)
 	return messages
 }
+
+func TestFindingsThatLateEventsCannotCorrectAreAGap(t *testing.T) {
+	needs.Time(t)
+	t.Parallel() // it waits most of the time
+	n := makeNode(t, "hq")
+	n.makeRule("late", map[string]any{"when": `name == "fail"`, "by": "source", "count": 3, "window": 10 * time.Minute, "message": "{source}"})
+	log := n.logs.All[model.LogEvent]
+	probe := model.EventSource{Origin: model.NodeID{7}, Epoch: model.Epoch{Ordinal: 1, Random: 1}}
+	before := model.TimeOf(time.Now().Add(-24 * time.Hour))
+	number := uint64(0)
+	comes := func(from, until time.Duration) {
+		piece := eventlog.Piece{}
+		piece.EventSource, piece.First = probe, number+1
+		for at := from; at < until; at += time.Minute {
+			number++
+			e := model.KeptEvent{Origin: probe.Origin, Position: model.Position{Epoch: probe.Epoch, Number: number}, Committed: before + model.Time(at)}
+			e.Name, e.Severity, e.Source = "fail", model.SeverityInfo, "door"
+			piece.Events = append(piece.Events, e)
+		}
+		piece.Last = number
+		if err := log.Copy(t.Context(), []eventlog.Piece{piece}); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	comes(0, 20*time.Hour)
+	n.until("it is found", func() bool { return len(n.found(model.LogEvent)) == 1 })
+	if gaps := log.Outages(); len(gaps) > 0 {
+		t.Fatalf("a finding that was counted in full has the gaps %v", gaps)
+	}
+	comes(19*time.Hour+time.Second, 19*time.Hour+time.Minute)
+	n.until("the gap is marked", func() bool { return len(log.Outages()) == 1 })
+	if gap := log.Outages()[0]; gap.Reason != "late" || !gap.Overlaps(before+model.Time(19*time.Hour), 0) || gap.From < before+model.Time(18*time.Hour) {
+		t.Errorf("the gap is %+v", gap)
+	}
+}

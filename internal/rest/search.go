@@ -42,7 +42,7 @@ type EventGap struct {
 	Receiver bool   `json:"receiver,omitempty" doc:"Only what was sent to the device at path is concerned."`
 	From     string `json:"from,omitempty" format:"date-time" doc:"Its start. Absent for the beginning of the log."`
 	Until    string `json:"until" format:"date-time" doc:"Its end."`
-	Reason   string `json:"reason" example:"restart" doc:"files (missing or damaged), restore, restart, crash, failover, or clock (its events may be misdated)."`
+	Reason   string `json:"reason" example:"restart" doc:"files (missing or damaged), restore, restart, crash, failover, clock (its events may be misdated), or late (a rule could not count late events)."`
 }
 
 func eventGapsOf(gaps []*apiv1.EventGap) (out []EventGap) {

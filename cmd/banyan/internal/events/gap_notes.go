@@ -46,6 +46,8 @@ func noteOutages(c *cli.Invocation, gaps []gapJSON) {
 		switch {
 		case g.Reason == "clock":
 			c.Note("%s may have stored its events %s with other times: its clock jumped afterwards.", g.Node, when)
+		case g.Reason == "late":
+			c.Note("The correlated events of %s %s may be wrong: it could not count events that arrived late.", g.Path, when)
 		case g.Receiver:
 			c.Note("%s may have missed what was sent to %s %s: %s.", g.Node, g.Path, when, cause)
 		default:

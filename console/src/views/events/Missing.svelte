@@ -33,6 +33,8 @@
 
   function describe(gap: EventGap): string {
     const when = gap.from ? `from ${exact(gap.from)} to ${exact(gap.until)}` : `before ${exact(gap.until)}`;
+    if (gap.reason === 'late')
+      return `The correlated events of ${gap.path} ${when} may be wrong (late events were not counted).`;
     if (gap.reason === 'clock')
       return `${sites.titleOf(gap.node)} may have misdated its events ${when} (clock jumped).`;
     const what = gap.receiver ? `${gap.path} may have missed messages` : `${sites.titleOf(gap.node)} lacks its events`;

@@ -62,7 +62,7 @@ func (r *RuleRunner) startReview(ctx context.Context) {
 			began := time.Now()
 			if err := r.runReview(ctx, &review); err != nil {
 				review.again = 0
-				if kind := model.KindOf(err); kind != model.KindCorrupt && kind != model.KindExhausted { // corruption and exceeded limits are permanent
+				if !isPermanent(err) {
 					review.missed = rules.Span{} // leave them pending, to be retried
 				}
 				if ctx.Err() == nil {
@@ -74,6 +74,12 @@ func (r *RuleRunner) startReview(ctx context.Context) {
 		})
 		return
 	}
+}
+
+// isPermanent reports whether a review would fail again, because of damage or a limit.
+func isPermanent(err error) bool {
+	kind := model.KindOf(err)
+	return kind == model.KindCorrupt || kind == model.KindExhausted
 }
 
 // isDue reports whether a rule's late events should be reviewed now.
@@ -107,14 +113,22 @@ func (r *RuleRunner) endReview(review lateReview) {
 	r.Engine.Settled(review.rule.ID, review.missed)
 }
 
-// runReview runs a review and stores its findings. After an error, the next review finds the rest.
+// runReview runs a review, stores its findings, and marks the time of those that it cannot correct.
+// After an error, the next review finds the rest.
 func (r *RuleRunner) runReview(ctx context.Context, p *lateReview) error {
-	findings, again, err := p.rule.Review(ctx, p.missed, p.over, &RulePast{events: r.logs[model.LogEvent].Kept, Findings: r.logs[p.to].Kept, Rule: &p.rule, paths: newPathCache(r.tree)})
+	result, err := p.rule.Review(ctx, p.missed, p.over, &RulePast{events: r.logs[model.LogEvent].Kept, Findings: r.logs[p.to].Kept, Rule: &p.rule, paths: newPathCache(r.tree)})
+	if result.Partial || isPermanent(err) {
+		window := model.Time(p.rule.Window)
+		gap := eventrecorder.Outage{Device: p.rule.ID, From: p.missed.First - window, Until: p.missed.Last + window, Reason: eventrecorder.ReasonLate}
+		if err := r.logs[p.to].RecordOutages(ctx, []eventrecorder.Outage{gap}, nil); err != nil {
+			return model.Errorf(model.KindUnavailable, "the findings that cannot be corrected are not marked yet: %v", err)
+		}
+	}
 	if err != nil {
 		return err
 	}
-	p.again = again
-	findings = slices.DeleteFunc(findings, func(f model.Event) bool {
+	p.again = result.Again
+	findings := slices.DeleteFunc(result.Events, func(f model.Event) bool {
 		err := f.Validate()
 		if err != nil {
 			r.log.Error("a finding of a rule is invalid and was not stored", "rule", p.rule.ID, "error", err)

@@ -49,6 +49,8 @@ type Log struct {
 	outages   atomic.Pointer[[]Outage] // of receivers, oldest first
 	discarded atomic.Int64             // model.Time up to which outages are no longer reported
 
+	recordingOutages sync.Mutex
+
 	spaceUnreported bool // the failure to record the disk space alert has been logged; only Run uses it
 
 	Came   controller.Bell  // signalled when events are stored in this log

@@ -13,7 +13,8 @@ import (
 // Outage is a time from which events are missing, or may be.
 type Outage struct {
 	Node model.NodeID `json:"-"`
-	// Device is the receiver that was not listening, or the log's context for ReasonClock. It is zero if the log has lost events.
+	// Device is the receiver that was not listening, the log's context for ReasonClock, or the rule for
+	// ReasonLate. It is zero if the log has lost events.
 	Device      model.ContextID
 	From, Until model.Time // From is 0 for the beginning of the log
 	Reason      string
@@ -27,10 +28,11 @@ const (
 	ReasonCrash    = "crash"
 	ReasonFailover = "failover"
 	ReasonClock    = "clock" // it jumped at Until, so the events are not lost, but may have other times
+	ReasonLate     = "late"  // a rule could not correct its findings for events that arrived late
 )
 
 // Reasons lists them.
-var Reasons = []string{ReasonFiles, ReasonRestore, ReasonRestart, ReasonCrash, ReasonFailover, ReasonClock}
+var Reasons = []string{ReasonFiles, ReasonRestore, ReasonRestart, ReasonCrash, ReasonFailover, ReasonClock, ReasonLate}
 
 // IsOfReceiver reports whether only one device's events are concerned.
 func (o *Outage) IsOfReceiver() bool { return !o.Device.IsZero() && o.Reason != ReasonClock }
@@ -40,7 +42,7 @@ func (o *Outage) Overlaps(from, until model.Time) bool {
 	return o.Until >= from && (until == 0 || o.From < until)
 }
 
-// maxOutages is how many outages of receivers and of the clock a log remembers. They must fit into a mark.
+// maxOutages is how many outages of receivers, rules and the clock a log remembers. They must fit into a mark.
 const maxOutages = 200
 
 // Marks of the log that belong to no context.
@@ -61,10 +63,22 @@ func (e *Log) loadOutages() {
 	}
 }
 
-// RecordOutages stores outages of receivers or of the clock, together with the events that tell of them. Only one
-// goroutine may call it.
+// RecordOutages stores outages of receivers, rules or the clock, together with the events that tell of
+// them. One of a rule extends an earlier one that it overlaps, since each review of a long finding gives one.
 func (e *Log) RecordOutages(ctx context.Context, outages []Outage, events []model.Event) error {
-	all := slices.Concat(*e.outages.Load(), outages)
+	e.recordingOutages.Lock()
+	defer e.recordingOutages.Unlock()
+	all := slices.Clone(*e.outages.Load())
+	for _, o := range outages {
+		continues := func(p Outage) bool {
+			return p.Reason == ReasonLate && p.Device == o.Device && p.Overlaps(o.From, o.Until)
+		}
+		if at := slices.IndexFunc(all, continues); at >= 0 {
+			all[at].From, all[at].Until = min(all[at].From, o.From), max(all[at].Until, o.Until)
+		} else {
+			all = append(all, o)
+		}
+	}
 	all = all[max(0, len(all)-maxOutages):]
 	mark, err := json.Marshal(all)
 	if err == nil {

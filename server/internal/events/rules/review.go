@@ -19,21 +19,28 @@ type Past interface {
 	Told(ctx context.Context, from model.Time, each func(*model.KeptEvent) bool) error
 }
 
-// Review replays a rule, in commit order, over the period in which events arrived late. It returns
-// the events to emit so that each group's latest finding is what it would have been had nothing
-// been late. It is idempotent: findings already stored are not repeated.
-//
-// until is the time up to which the rule's findings are final. If a group with late events is still
-// open then, only missing findings are returned, and again is when to repeat the review. Otherwise
-// again is 0.
-func (r Rule) Review(ctx context.Context, missed Span, until model.Time, past Past) (events []model.Event, again model.Time, err error) {
+// Reviewed is the result of a review.
+type Reviewed struct {
+	// Events make each group's latest finding what it would have been had nothing been late.
+	Events []model.Event
+	// Again is when to repeat the review, if a group with late events is still open. Events then has
+	// only that group's missing findings.
+	Again model.Time
+	// Partial means that a finding began too long before its late events to be corrected.
+	Partial bool
+}
+
+// Review replays a rule, in commit order, over the period in which events arrived late. It is
+// idempotent: findings already stored are not repeated. until is the time up to which the rule's
+// findings are final.
+func (r Rule) Review(ctx context.Context, missed Span, until model.Time, past Past) (Reviewed, error) {
 	return r.review(ctx, missed, until, past, 0)
 }
 
 // review is Review with a memory limit, as for Engine.Memory.
-func (r Rule) review(ctx context.Context, missed Span, until model.Time, past Past, memory int) (events []model.Event, again model.Time, err error) {
+func (r Rule) review(ctx context.Context, missed Span, until model.Time, past Past, memory int) (Reviewed, error) {
 	if until <= missed.Last {
-		return nil, missed.Last, nil
+		return Reviewed{Again: missed.Last}, nil
 	}
 	// Replay from ever earlier start times, until all affected groups begin inside the replay or the
 	// look-back limit is reached.
@@ -41,33 +48,33 @@ func (r Rule) review(ctx context.Context, missed Span, until model.Time, past Pa
 		v := &review{missed: missed, from: missed.First - model.Time(back), open: missed.Last + model.Time(r.Window), groups: map[string]*lateGroup{}, found: reports{}, stored: reports{}}
 		v.engine.Ordered, v.engine.Memory = true, memory
 		if err := v.engine.Set([]Rule{r}); err != nil {
-			return nil, 0, err
+			return Reviewed{}, err
 		}
 		v.rule = v.engine.rules[0]
 		v.rule.chains = map[string]chain{}
 		if err := past.Events(ctx, v.from, until, v.observe); err != nil {
-			return nil, 0, err
+			return Reviewed{}, err
 		}
 		if v.full() {
-			return nil, 0, errFull
+			return Reviewed{}, errFull
 		}
 		if v.truncated && back < max(maxLookBackWindows*r.Window, maxLookBack) {
 			continue
 		}
 		if err := past.Told(ctx, v.from, v.addStored); err != nil {
-			return nil, 0, err
+			return Reviewed{}, err
 		}
 		if v.full() {
-			return nil, 0, errFull
+			return Reviewed{}, errFull
 		}
 		if !v.finished {
 			v.at = until
 		}
-		events, again = v.result()
+		result := v.result()
 		if v.full() {
-			return nil, 0, errFull
+			return Reviewed{}, errFull
 		}
-		return events, again, nil
+		return result, nil
 	}
 }
 
@@ -238,7 +245,7 @@ func (v *review) addStored(f *model.KeptEvent) bool {
 }
 
 // result compares the replay's findings with the stored ones.
-func (v *review) result() (events []model.Event, again model.Time) {
+func (v *review) result() (r Reviewed) {
 	for done := false; !done; v.collectFindings() {
 		done = v.engine.Advance(v.at + model.Time(Slack))
 	}
@@ -250,17 +257,18 @@ func (v *review) result() (events []model.Event, again model.Time) {
 		unrelated := func(w *report) bool {
 			return w.First < g.from || g.truncated && w.First < v.from+model.Time(v.rule.Window)
 		}
+		r.Partial = r.Partial || g.truncated && len(v.found[name])+len(v.stored[name]) > 0
 		actual := slices.DeleteFunc(v.found[name], unrelated)
 		reported := v.stored[name]
 		if last >= v.at || g.truncated {
-			events = append(events, unreported(actual, reported)...)
+			r.Events = append(r.Events, unreported(actual, reported)...)
 			if !g.truncated {
-				again = max(again, last)
+				r.Again = max(r.Again, last)
 			}
 			continue
 		}
 		unrelated = func(w *report) bool { return w.First < g.from || w.Last >= v.at }
-		events = append(events, corrected(slices.DeleteFunc(actual, unrelated), slices.DeleteFunc(reported, unrelated), v.missed.Set)...)
+		r.Events = append(r.Events, corrected(slices.DeleteFunc(actual, unrelated), slices.DeleteFunc(reported, unrelated), v.missed.Set)...)
 	}
-	return events, again
+	return r
 }

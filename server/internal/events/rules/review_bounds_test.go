@@ -28,11 +28,11 @@ func TestLookAtLateEventsIsBounded(t *testing.T) {
 		}
 		p.now += model.Time(time.Minute)
 		p.engine.Advance(p.now)
-		if _, _, err := p.rule.Review(t.Context(), p.engine.Missed(ruleID), p.engine.Over(), p); err != nil {
+		if _, err := p.rule.Review(t.Context(), p.engine.Missed(ruleID), p.engine.Over(), p); err != nil {
 			t.Errorf("%s: with room for all: %v", name, err)
 		}
-		if say, _, err := p.rule.review(t.Context(), p.engine.Missed(ruleID), p.engine.Over(), p, 1<<20); model.KindOf(err) != model.KindExhausted || len(say) > 0 {
-			t.Errorf("%s: with little room %d are told otherwise: %v", name, len(say), err)
+		if say, err := p.rule.review(t.Context(), p.engine.Missed(ruleID), p.engine.Over(), p, 1<<20); model.KindOf(err) != model.KindExhausted || len(say.Events) > 0 {
+			t.Errorf("%s: with little room %d are told otherwise: %v", name, len(say.Events), err)
 		}
 	}
 }
@@ -58,5 +58,25 @@ func TestWhatFollowsIsBounded(t *testing.T) {
 	in(60, 2000)
 	if e.Stopped(ruleID) == "" {
 		t.Error("it remembers all of them")
+	}
+}
+
+func TestFindingThatBeganTooLongAgoIsOnlyPartlyReviewed(t *testing.T) {
+	for hours, want := range map[int]bool{2: false, 20: true} {
+		p := newPast(t, Rule{ID: ruleID, When: "true", By: []string{"source"}, Count: 3, Window: 10 * time.Minute, Severity: model.SeverityInfo})
+		for minute := range hours * 60 {
+			p.comes(happen(fmt.Sprint(minute*60, " a x")))
+		}
+		late := happen(fmt.Sprint(hours*3600-630, " a x"))
+		late.Key = model.EventKeyAt(p.now + 1000)
+		p.comes(late)
+		p.now += model.Time(time.Hour)
+		p.engine.Advance(p.now)
+		p.keep(p.engine.Findings())
+
+		result, err := p.rule.Review(t.Context(), p.engine.Missed(ruleID), p.engine.Over(), p)
+		if corrected := len(result.Events) > 0; err != nil || result.Partial != want || corrected == want {
+			t.Errorf("after %d hours: partial is %t, with the corrections %s: %v", hours, result.Partial, told(result.Events), err)
+		}
 	}
 }

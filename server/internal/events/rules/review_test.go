@@ -117,15 +117,15 @@ func (p *past) review() bool {
 	if missed.First == 0 {
 		return true
 	}
-	say, again, err := p.rule.Review(p.t.Context(), missed, p.engine.Over(), p)
+	result, err := p.rule.Review(p.t.Context(), missed, p.engine.Over(), p)
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	p.keep(say)
-	if again == 0 {
+	p.keep(result.Events)
+	if result.Again == 0 {
 		p.engine.Settled(p.rule.ID, missed)
 	}
-	return again == 0
+	return result.Again == 0
 }
 
 // ends advances time until all windows have ended, and returns the final report for each group and
@@ -138,8 +138,8 @@ func (p *past) ends() []string {
 		if !p.review() {
 			p.t.Error("a review does not end")
 		}
-		if say, _, err := p.rule.Review(p.t.Context(), missed, p.engine.Over(), p); err != nil || len(say) > 0 {
-			p.t.Errorf("a second review says %s, %v", told(say), err)
+		if say, err := p.rule.Review(p.t.Context(), missed, p.engine.Over(), p); err != nil || len(say.Events) > 0 {
+			p.t.Errorf("a second review says %s, %v", told(say.Events), err)
 		}
 	}
 	last := reports{}
@@ -279,9 +279,9 @@ func TestTooMuchCameLate(t *testing.T) {
 		s.Key = model.EventKeyAt(p.now + 1000)
 		p.comes(s)
 	}
-	say, _, err := p.rule.Review(t.Context(), p.engine.Missed(ruleID), p.now, p)
-	if model.KindOf(err) != model.KindExhausted || len(say) > 0 || len(p.told) == 0 {
-		t.Errorf("%d findings are told otherwise, of %d: %v", len(say), len(p.told), err)
+	say, err := p.rule.Review(t.Context(), p.engine.Missed(ruleID), p.now, p)
+	if model.KindOf(err) != model.KindExhausted || len(say.Events) > 0 || len(p.told) == 0 {
+		t.Errorf("%d findings are told otherwise, of %d: %v", len(say.Events), len(p.told), err)
 	}
 }
 
@@ -301,7 +301,7 @@ func TestManyPassBeforeLateEvents(t *testing.T) {
 	s := happen("102 a x")
 	s.Key = model.EventKeyAt(p.now + 1000)
 	p.comes(s)
-	if _, _, err := p.rule.Review(t.Context(), p.engine.Missed(ruleID), p.now, p); err != nil {
+	if _, err := p.rule.Review(t.Context(), p.engine.Missed(ruleID), p.now, p); err != nil {
 		t.Error(err)
 	}
 }
