@@ -1,5 +1,5 @@
 // Real nodes for browser tests: `banyan topology` starts them as processes in a temporary directory.
-import { type Browser, type BrowserContextOptions, type Page } from '@playwright/test';
+import { type Browser, type BrowserContext, type BrowserContextOptions, type Page } from '@playwright/test';
 import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,6 +17,7 @@ export async function banyan(...args: string[]): Promise<string> {
 export class Network {
   readonly home = mkdtempSync(join(tmpdir(), 'banyan-console-'));
   readonly dir = join(this.home, 'net');
+  private readonly contexts: BrowserContext[] = [];
 
   /** Starts the network of a topology file's text. */
   static async up(topology: string): Promise<Network> {
@@ -33,6 +34,7 @@ export class Network {
   /** Stops and deletes the network. It throws if a node has crashed, which no second run may excuse. */
   async down(): Promise<void> {
     try {
+      for (const context of this.contexts.splice(0)) await context.close(); // or their pages run on beside later stories
       await this.topology('down', '--keep');
       for (const file of readdirSync(this.home, { recursive: true, encoding: 'utf8' })) {
         const log = file.endsWith('node.log') ? readFileSync(join(this.home, file), 'utf8') : '';
@@ -73,6 +75,7 @@ export class Network {
       viewport: { width: 1440, height: 900 },
       ...options,
     });
+    this.contexts.push(context);
     const page = await context.newPage();
     await page.goto(options.baseURL ?? this.url(node));
     await page.getByLabel('User name').fill(user);
