@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { withoutCommands } from '../src/format/hints';
 import { durationOf } from '../src/format/time';
-import { definitionOf, namesPaths } from '../src/views/events/alertOn';
+import { assignmentOf, definitionOf, namesPaths } from '../src/views/events/alertOn';
 
 test.for([
   ['4 hours', '4h'],
@@ -37,6 +37,15 @@ test('a search becomes a definition in the paths of each node', () => {
     when: 'severity >= error && source == "a\\"b" && path.below("/devices") && (count > 1 || true)',
   });
   expect(definitionOf({ path: '/sites' }, '/sites/x').when).toBe('true');
+  const { sites, file } = assignmentOf({ path: '/sites', text: 'disk*' }, 'log1', 'Disks', { severity: 'error' });
+  expect([sites, assignmentOf({}, 'log1', '', {}).sites]).toEqual(['/sites/**', '/**']);
+  expect(JSON.parse(file).contexts).toEqual({
+    '/alerts/log1': {
+      kind: 'alert',
+      label: 'Disks',
+      settings: { log: 'event', mounted: false, text: 'disk*', severity: 'error' },
+    },
+  });
   expect(namesPaths({ where: 'path == "/a"' })).toBe(true);
   expect(namesPaths({ where: 'fields.path == "path"' })).toBe(false);
 });

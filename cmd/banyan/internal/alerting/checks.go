@@ -192,6 +192,11 @@ func rootsWithDevices(ctx context.Context, client *cli.Client, path model.Path) 
 
 // forEachCheckNode runs do for each node of the path in args. One that fails does not stop the others.
 func forEachCheckNode(c *cli.Invocation, cmd *cobra.Command, args []string, do func(context.Context, *cli.Client, checkNode) error) error {
+	return forEachCheckNodeThen(c, cmd, args, do, nil)
+}
+
+// forEachCheckNodeThen is forEachCheckNode, and afterwards calls then unless that is nil.
+func forEachCheckNodeThen(c *cli.Invocation, cmd *cobra.Command, args []string, do func(context.Context, *cli.Client, checkNode) error, then func(context.Context, laterSites)) error {
 	path, err := cli.ParsePath(cmd, args)
 	if err != nil {
 		return err
@@ -202,7 +207,7 @@ func forEachCheckNode(c *cli.Invocation, cmd *cobra.Command, args []string, do f
 	}
 	defer stop()
 	nodes, err := checkNodes(ctx, c, client, path)
-	if changes := cmd.Name() == "set" || cmd.Name() == "unset"; changes && len(nodes) > 1 {
+	if changes := cmd.Name() == "set" || cmd.Name() == "unset"; changes && (len(nodes) > 1 || hasSiteBelow(path, nodes)) {
 		client.BeginBatch()
 	}
 	for _, node := range nodes {
@@ -213,6 +218,9 @@ func forEachCheckNode(c *cli.Invocation, cmd *cobra.Command, args []string, do f
 			c.Note("%s", cli.Clean(failure.Error()))
 		}
 		err = cmp.Or(err, failure)
+	}
+	if then != nil {
+		then(ctx, laterSites{c, client, path, nodes})
 	}
 	return err
 }

@@ -70,7 +70,8 @@ func newChecksSet(c *cli.Invocation) *cobra.Command {
 		Long: `Override warning, critical, hysteresis, delay, enabled or severity for a row, a device or a folder.
 Flags narrow that to some tags, or to ports by name, alias or neighbour. The value "default" takes one
 back. The override is stored on the node that polls the device. Without a path, or with one above
-several nodes or tenants, each of them gets it.`,
+several nodes or tenants, each of them gets it. If sites are among them, a fleet assignment
+gives it to those that join later and accept assignments.`,
 		Example: `  banyan checks set /devices/sw1 temperature warning=60 critical=70
   banyan checks set --tags role=access port-down enabled=false
   banyan checks set --alias '*uplink*' port-down severity=critical
@@ -94,13 +95,16 @@ several nodes or tenants, each of them gets it.`,
 			if len(pairs) == 0 {
 				return cli.Usagef(cmd, "give NAME=VALUE for any of %s", strings.Join(checkParameters, ", "))
 			}
-			return forEachCheckNode(c, cmd, path, func(ctx context.Context, client *cli.Client, node checkNode) error {
+			var overrides []model.Path
+			return forEachCheckNodeThen(c, cmd, path, func(ctx context.Context, client *cli.Client, node checkNode) error {
 				answer, err := node.call(ctx, client, "set", maps.Clone(given))
 				if err != nil {
 					return err
 				}
+				override, _ := model.ParsePath(cli.Result(answer, "override")) // the node wrote it
+				overrides = append(overrides, override)
 				return printOverride(c, "set", answer)
-			})
+			}, func(ctx context.Context, later laterSites) { later.set(ctx, given, overrides) })
 		},
 	}
 	selection = checkSelectionFlags(cmd)
@@ -112,7 +116,7 @@ func newChecksUnset(c *cli.Invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:               "unset [PATH] CHECK",
 		Short:             "Remove an override",
-		Long:              "Remove the override that was set with the same path, flags and check.",
+		Long:              "Remove the override that was set with the same path, flags and check, and its fleet assignment.",
 		Example:           "  banyan checks unset /devices/sw1 temperature\n  banyan checks unset --tags role=access port-down",
 		Args:              cobra.RangeArgs(1, 2),
 		ValidArgsFunction: c.CompletePath,
@@ -126,10 +130,10 @@ func newChecksUnset(c *cli.Invocation) *cobra.Command {
 			}
 			var absent error // from a node without such an override; it is returned only if no node has one
 			removed := false
-			err = forEachCheckNode(c, cmd, path, func(ctx context.Context, client *cli.Client, node checkNode) error {
-				given := selection.given()
-				given["check"] = check
-				answer, err := node.call(ctx, client, "unset", given)
+			given := selection.given()
+			given["check"] = check
+			err = forEachCheckNodeThen(c, cmd, path, func(ctx context.Context, client *cli.Client, node checkNode) error {
+				answer, err := node.call(ctx, client, "unset", maps.Clone(given))
 				if model.KindOf(err) == model.KindConflict {
 					absent = err
 					return nil
@@ -138,7 +142,7 @@ func newChecksUnset(c *cli.Invocation) *cobra.Command {
 				}
 				removed = true
 				return printOverride(c, "removed", answer)
-			})
+			}, func(ctx context.Context, later laterSites) { removed = later.unset(ctx, given) || removed })
 			if err == nil && !removed {
 				return absent
 			}

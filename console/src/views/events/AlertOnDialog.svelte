@@ -5,7 +5,7 @@
   import { asProblem } from '../../api/http';
   import { create } from '../../api/tree';
   import type { Site } from '../../api/types';
-  import { join } from '../../format/paths';
+  import { join, within } from '../../format/paths';
   import { SEVERITIES } from '../../format/tones';
   import { capital, plural } from '../../format/words';
   import { eachNode } from '../../state/checks.svelte';
@@ -13,7 +13,7 @@
   import { useSites } from '../../state/overview.svelte';
   import { session } from '../../state/session.svelte';
   import Dialog from '../../ui/Dialog.svelte';
-  import { definitionOf, isSearched, namesPaths } from './alertOn';
+  import { assignmentOf, definitionOf, isSearched, namesPaths } from './alertOn';
   import { format, type Filter } from './query';
 
   let { filter, close }: { filter: Filter; close: () => void } = $props();
@@ -23,6 +23,7 @@
   let label = $state(untrack(() => [...(filter.text?.replaceAll('"', '') || format(filter))].slice(0, 60).join('')));
   let severity = $state('warning');
   let quiet = $state('1h');
+  let later = $state(true);
   const unticked = new SvelteSet<string>();
   const added = new SvelteSet<string>();
   const refusals = new SvelteMap<string, string>();
@@ -40,6 +41,13 @@
   }
 
   const chosen = $derived(searched.filter((site) => !obstacleAt(site) && !unticked.has(site.path)));
+  const assignment = `/fleet/${name}`;
+  const below = $derived(filter.path ?? '/');
+  const hasSitesBelow = $derived(searched.some(({ path }) => path !== below && within(path, below)));
+  /** An assignment would also reach a site that has been unticked. */
+  const mayAssign = $derived(
+    !unticked.size && !namesPaths(filter) && !session.tenant && session.can(assignment, 'configure'),
+  );
 
   async function save() {
     refusals.clear();
@@ -52,6 +60,10 @@
       );
     });
     if (refusals.size) throw new Error(`It was not added at ${plural(refusals.size, 'node')}`);
+    if (hasSitesBelow && mayAssign && later) {
+      const values = assignmentOf(filter, name, label, { severity, clear_after: quiet });
+      await create(assignment, 'fleet-assignment', label, { values, texts: {} });
+    }
     toast(
       `Added the alert definition at ${chosen.length > 1 ? plural(chosen.length, 'node') : sites.title(chosen[0])}`,
     );
@@ -103,7 +115,18 @@
       {/if}
     {/each}
   </div>
-  {#if searched.length > 1}<p class="hint">
-      Each node gets a definition of its own. A site that joins later has none.
-    </p>{/if}
+  {#if hasSitesBelow}
+    <label class="row">
+      <input
+        type="checkbox"
+        checked={mayAssign && later}
+        disabled={!mayAssign}
+        onchange={(e) => (later = e.currentTarget.checked)}
+      />
+      Also at sites that join later
+    </label>
+    <p class="hint">
+      Each node gets a definition of its own. A fleet assignment gives it to later sites that accept assignments.
+    </p>
+  {/if}
 </Dialog>

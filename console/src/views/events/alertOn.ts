@@ -22,3 +22,11 @@ export function definitionOf(filter: Filter, root: string): Record<string, strin
   const when = conditions.join(' && ') || (text ? '' : 'true');
   return { log, mounted: false, ...(when ? { when } : {}), ...(text ? { text } : {}) };
 }
+
+/** The settings of a fleet assignment that gives a definition to each site at or below the path of a search. */
+export function assignmentOf(filter: Filter, name: string, label: string, more: Record<string, string>) {
+  const below = filter.path ?? '/';
+  const definition = { kind: 'alert', label, settings: { ...definitionOf(filter, below), ...more } };
+  const file = JSON.stringify({ contexts: { [`/alerts/${name}`]: definition } }, null, 2);
+  return { sites: join(below, '**'), file, staged: false };
+}
