@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"banyan/internal/testing/needs"
 	"banyan/internal/testing/waittest"
@@ -396,6 +397,37 @@ func TestTenantInheritsNoHistory(t *testing.T) {
 	c.ok(c.token, "create /tenants/acme/devices/a simulator")
 	if past := history(); strings.Contains(past, "4711.25") {
 		t.Errorf("the new tenant has the history of the former one: %s", past)
+	}
+}
+
+func TestTenantLearnsOfNoDeviceOfAFormerOne(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	c := startCloud(t, false)
+	const device = "/tenants/acme/devices/a"
+	former := c.addTenant("acme")
+	c.ok(former.token, "create "+device+" simulator")
+	at, _ := c.tree.Lookup(model.MustPath(device))
+	event := model.Event{Time: model.TimeOf(time.Now()), Name: "message", Severity: model.SeverityInfo, Message: secretWord}
+	if _, err := c.logs.All[model.LogEvent].Offer(t.Context(), at.ID, []model.Event{event}, nil); err != nil {
+		t.Fatal(err)
+	}
+	events := func(of tenant) string { return string(c.rest(of.token, "GET", "/search", "").raw) }
+	c.eventually(func() string { return events(former) }, func() bool { return leaks(events(former)) })
+	c.ok(c.token, "call /tenants/acme:delete", "name=acme")
+	c.eventually(func() string { return "the former history is deleted" }, func() bool {
+		done, err := c.history.Forget(t.Context(), model.MustPath("/tenants/acme"))
+		return done && err == nil
+	})
+
+	acme := c.addTenant("acme")
+	c.ok(acme.token, "remove /tenants/acme/devices")
+	if found := events(acme); leaks(found) {
+		t.Errorf("without its folder of devices, the new tenant finds %s", found)
+	}
+	c.ok(acme.token, "create "+device+" tcp", "address=127.0.0.1:1", "enabled=false")
+	if next, _ := c.tree.Lookup(model.MustPath(device)); next.SettingNamed("earlier_device").Text() != "" {
+		t.Error("the new tenant is told of an earlier device")
 	}
 }
 

@@ -2,7 +2,7 @@ package subjects
 
 import (
 	"cmp"
-	"math"
+	"slices"
 
 	"banyan/devices"
 	"banyan/model"
@@ -77,6 +77,9 @@ func devicesAbove(path model.Path) (folder model.Path, found bool) {
 
 // isOfSameOwner reports whether the surroundings of a removed context are still those of its node and tenant.
 func (x *Index) isOfSameOwner(gone *tree.Tombstone, folder model.Path) bool {
+	if tenant, there := x.tree.Lookup(folder.Parent()); there && tenant.Path.Parent().Base() == "tenants" && IsOlder(gone.ID, tenant.ID) {
+		return false
+	}
 	if c, there := x.tree.Lookup(folder); there {
 		return IsOlder(c.ID, gone.ID)
 	}
@@ -95,19 +98,20 @@ func IsOlder(a, b model.ContextID) bool {
 	return a.Node == b.Node && cmp.Or(cmp.Compare(a.Epoch.Ordinal, b.Epoch.Ordinal), cmp.Compare(a.Number, b.Number)) < 0
 }
 
-// RemovedBelow returns the tombstones of the devices and parts that were removed at or below a path.
-func (x *Index) RemovedBelow(path model.Path) (gone []tree.Tombstone) {
+// RemovedBelow returns the tombstones of the devices and parts that were removed at or below a path. It
+// reads no context, and tests only the paths of tombstones, whose number the tree limits.
+func (x *Index) RemovedBelow(path model.Path) []tree.Tombstone {
 	if x == nil || x.tree == nil {
 		return nil
 	}
-	all := x.tree.ChangesOf(0, math.MaxInt, func(*tree.Context) bool { return false }, func(t *tree.Tombstone) bool { return path.Contains(t.Path) })
-	for _, t := range all.Tombstones {
-		_, isOfDevice := devicesAbove(t.Path)
-		if isOfDevice && len(x.tree.ByID(t.ID)) == 0 {
-			gone = append(gone, t)
+	gone := x.tree.Tombstones(func(at model.Path) bool {
+		if !path.Contains(at) {
+			return false
 		}
-	}
-	return gone
+		_, isOfDevice := devicesAbove(at)
+		return isOfDevice
+	})
+	return slices.DeleteFunc(gone, func(t tree.Tombstone) bool { return len(x.tree.ByID(t.ID)) > 0 })
 }
 
 // KeptApart returns the ID of the device at or above a path, and whether its past is kept apart from that of an earlier one.

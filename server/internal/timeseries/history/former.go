@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -363,6 +364,21 @@ func (f *formerContexts) trim(pushed bool, limit int) {
 	for _, path := range paths[:len(paths)-limit] {
 		f.drop(path)
 	}
+}
+
+// forgetFormer drops the records at and below a path.
+func (h *History) forgetFormer(ctx context.Context, below model.Path) error {
+	f := &h.former
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	err := h.loadFormer(ctx)
+	for path := range f.known {
+		if strings.HasPrefix(path+"/", below.String()+"/") {
+			f.drop(path)
+			controller.Signal(f.changed)
+		}
+	}
+	return err
 }
 
 // drop removes a record, and has runFormer delete it.
