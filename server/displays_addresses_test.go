@@ -134,6 +134,40 @@ func TestDisplayReadsNoAddress(t *testing.T) {
 	n.expectREST(token, "GET", "/report?format=csv&saved=/reports/daily", "", http.StatusOK, "failing")
 }
 
+// TestDisplayReadsNoAddressOfAChannelThatIsNotThere has channels outside their usual folder, of which the
+// display's node never gets more than the alerts.
+func TestDisplayReadsNoAddressOfAChannelThatIsNotThere(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	n, hamburg := startNode(t), makeNode(t, "hamburg")
+	n.must(setRequest("/system", auth.SettingAPIRate, model.Int64(0)))
+	for _, name := range []string{"gone", "quoted", "hidden"} {
+		createFromText(t, hamburg.Node, "/elsewhere/"+name, "webhook", "url=http://127.0.0.1:1/"+topicWord+name)
+		createFromText(t, hamburg.Node, "/alerts/"+name, "alert", "watch=/elsewhere/"+name+":state", "when=true", "message={settings.url}")
+		raised := hamburg.alertOf(name, "the alert quotes the address", func(a *alerts.Alert) bool { return strings.Contains(a.Message, topicWord) })
+		if name == "quoted" {
+			hamburg.call("/incidents", "open", textArgument("title", raised.Message), textArgument("alerts", raised.ID))
+		}
+		if name != "hidden" {
+			hamburg.remove("/elsewhere/" + name)
+			hamburg.until("the alert ends", func() bool { return !hamburg.has(raised.Context.String()) })
+		}
+	}
+	hq := &linkedNode{Node: n.Node, t: t}
+	invitation := hq.call("/links", "invite", textArgument("name", "hamburg"), textArgument("role", "consumer"), textArgument("mount", "/hamburg"))
+	hamburg.call("/links", "join", textArgument("token", invitation["token"].Text()), textArgument("paths", "/system,/alerts/**,/incidents/**"))
+	n.must(displayRequest(lobby, "/"))
+	token := n.issue(n.admin(), lobby)
+
+	for _, c := range [][2]string{{"/api/v1/incidents", "quoted"}, {"/api/v1/alerts", "hidden"}, {"/api/v1/search?path=/hamburg/alerts", "gone"}} {
+		read, address := c[0], topicWord+c[1]
+		waittest.Until(t, "the administrator finds the address in "+read, func() bool { return strings.Contains(n.bodyOf(n.token, read), address) })
+		if got := n.bodyOf(token, read); strings.Contains(got, topicWord) {
+			t.Errorf("the display reads an address in %s: %.2000s", read, got)
+		}
+	}
+}
+
 func (r *running) expectNoAddressInStreams(token, channel string) {
 	r.t.Helper()
 	if got := r.watch(token, channel).next().String(); strings.Contains(got, topicWord) || !strings.Contains(got, "failing") {

@@ -210,6 +210,7 @@ func (h host) Describe(r *lifecycle.Record) {
 	r.Key = in.key
 	subject, _ := e.Tree.Lookup(in.path)
 	r.Subject = subject.ID
+	r.Stray = e.Subjects.IsStray(in.path)
 	r.Identity = in.identity
 
 	r.Severity = e.severity(in)

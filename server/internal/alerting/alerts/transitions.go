@@ -19,6 +19,9 @@ func (e *engine) eventOf(t *transition) model.Event {
 	named := slices.Concat(r.Named, e.Subjects.CoveredBesides(r.Path, t.Kind, t.Text))
 	event.Fields = append(event.Fields, pathsField(subjects.FieldNamed, named)...)
 	event.Fields = append(event.Fields, lifecycle.TextFields(subjects.FieldAnchor, e.anchorOf(r))...)
+	if r.Stray {
+		event.Fields = append(event.Fields, model.Argument{Name: subjects.FieldStray, Value: model.Bool(true)})
+	}
 	return event
 }
 

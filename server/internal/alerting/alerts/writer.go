@@ -340,6 +340,7 @@ func (e *engine) restore(c *tree.Context) {
 	if subject, there := e.Tree.Lookup(r.Path); there && r.Subject.IsZero() { // stored by an older release
 		r.Subject = subject.ID
 	}
+	r.Stray = r.Stray || e.Subjects.IsStray(r.Path)
 	if r.Series != nil {
 		in.labels = r.Series
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"banyan/access"
+	"banyan/internal/batchid"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/store"
@@ -51,6 +52,8 @@ type Proposal struct {
 	Along bool
 	// Restores is the ID that a created context had before its removal, if this is an undo.
 	Restores model.ContextID
+	// Source says what has sent a creation or a removal. It is a label, and grants nothing.
+	Source batchid.Source
 
 	// Tree and Rights are the state to check the proposal against. In a batch they include the
 	// effects of earlier edits, so a controller must use them instead of the live tree.
@@ -142,6 +145,16 @@ type Kind struct {
 	// Movable means that the controller tracks its contexts by ID, so that they can move within
 	// Folder.
 	Movable bool
+	// Foreign, if not nil, describes a setting that holds paths of other nodes' trees.
+	Foreign *ForeignPaths
+}
+
+// ForeignPaths is a setting whose paths are those that other nodes have.
+type ForeignPaths struct {
+	Setting string
+	Means   model.Meaning // as for a setting with paths of this node
+	// Roots returns where the trees of those nodes are in this one.
+	Roots func(c *tree.Context) []model.Path
 }
 
 // Kinds holds the kinds that this node can own, by name. It does not change once the node runs.

@@ -27,10 +27,15 @@ type Form struct {
 // FormOf returns the form of a setting of a declared kind, and whether its text holds paths.
 func FormOf(kind *model.Schema, setting string) (Form, bool) {
 	m := kind.Declared(setting).Means
+	return FormFor(m), m.Has(model.HoldsPaths)
+}
+
+// FormFor returns the form of a text with this meaning.
+func FormFor(m model.Meaning) Form {
 	return Form{
 		Grants: m.Has(model.HoldsGrants), MustExist: m.Has(model.HoldsExistingPath), code: m.Has(model.HoldsCode), list: m.Has(model.HoldsPathList),
 		belowPaths: m.Has(model.HoldsSubtrees), belowAll: m.Has(model.CoversSubtrees),
-	}, m.Has(model.HoldsPaths)
+	}
 }
 
 // begins reports whether a path can begin after this text. In code it follows a quote, or a

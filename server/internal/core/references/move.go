@@ -24,6 +24,8 @@ type Move struct {
 	// Extends means that lists of patterns are extended to keep selecting the subtree, unless they
 	// grant rights.
 	Extends bool
+	// Recreates means that new contexts take the place of the old ones, as in a handover.
+	Recreates bool
 	// Lingers means that the subtree also stays at From for a while, so that access rules must cover both paths.
 	Lingers bool
 	// LeavesPast means that the past of removed devices stays below From, so that the rules that hide it must stay too.

@@ -69,7 +69,7 @@ func (b *batch) validateEdit(ctx context.Context, i int) {
 	err := b.checkNotRepeated(e)
 	if err == nil {
 		b.named[e.Path] = named{i, e.Op == controller.OpRemove}
-		request := &Request{Op: e.Op, Path: e.Path, Kind: e.Kind, Arguments: e.Settings, Expected: e.Expected, Below: e.Below}
+		request := &Request{ID: b.q.ID, Op: e.Op, Path: e.Path, Kind: e.Kind, Arguments: e.Settings, Expected: e.Expected, Below: e.Below}
 		switch e.Op {
 		case controller.OpCreate:
 			err = b.create(ctx, request, e)

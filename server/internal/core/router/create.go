@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"banyan/access"
+	"banyan/internal/batchid"
 	"banyan/internal/text/yamlfile"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
@@ -81,6 +82,7 @@ func (r *Router) proposeCreate(ctx context.Context, who access.Principal, q *Req
 	p := r.proposal(who, controller.OpCreate, q.Path)
 	p.Schema = kind.Schema
 	p.Settings = slices.Clone(q.Arguments)
+	_, p.Source = batchid.Of(q.ID)
 	if err := isolation.Admit(p, r.Kinds); err != nil {
 		return nil, err
 	}

@@ -34,8 +34,10 @@ func (b *batch) commitMove(ctx context.Context) (Response, error) {
 			b.changes[i] = move
 		}
 	}
+	cancel := f.anticipate()
 	result, err := b.base.commitRequest(ctx, b.who, b.q, slices.Concat(f.changes, b.changes), recordedResult(results, nil, nil, false))
 	if err != nil {
+		cancel()
 		return Response{}, err
 	}
 
@@ -89,13 +91,24 @@ func (b *batch) rewriteAfterMove(ctx context.Context) []references.Note {
 		return f.notes
 	}
 
+	cancel := f.anticipate()
 	if err := f.commit(ctx); err != nil {
+		cancel()
 		f.failed(err)
 	} else {
 		b.runDone()
 	}
 	f.announceLosses(ctx)
 	return f.notes
+}
+
+// anticipate keeps the incidents hidden that a rewritten access rule or export has hidden by the old path.
+func (f *rewriter) anticipate() (cancel func()) {
+	grants := func(c tree.Context) bool { return f.rewritten[c.Path] && f.declared(&c).Means(model.HoldsGrants) }
+	if f.moved.Recreates || !slices.ContainsFunc(f.examined, grants) {
+		return func() {}
+	}
+	return f.base.subjects.Anticipate(f.moved.NewPath)
 }
 
 // commit stores the rewritten settings, even if the caller has disconnected.
@@ -126,7 +139,8 @@ func (b *batch) rewriteReferences(ctx context.Context) *rewriter {
 	mounts := controller.MountPoints(b.base.tree)
 	var own []tree.Context
 	b.base.tree.Walk(model.Root, func(path model.Path) bool { return path.IsRoot() || !mounts[path] }, func(c *tree.Context) bool {
-		if controller.Own(c) && (f.declared(c).Means(model.HoldsPaths) || slices.ContainsFunc(c.Settings, b.refersToMoved)) {
+		holdsPaths := f.declared(c).Means(model.HoldsPaths) || f.router.Kinds[c.Schema.Kind].Foreign != nil
+		if controller.Own(c) && (holdsPaths || slices.ContainsFunc(c.Settings, b.refersToMoved)) {
 			own = append(own, *c)
 		}
 		return true
@@ -135,6 +149,7 @@ func (b *batch) rewriteReferences(ctx context.Context) *rewriter {
 
 	for i := range own {
 		f.examine(ctx, &own[i])
+		f.examineForeign(&own[i])
 		f.compareRoot(&own[i])
 	}
 	for i := range own {

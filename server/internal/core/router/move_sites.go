@@ -16,7 +16,9 @@ import (
 func (r *Router) FollowWith(ctx context.Context, who access.Principal, moved *references.Move, rights bool, with []store.Change) error {
 	b := r.newMoveBatch(who, moved, rights, false)
 	f := b.rewriteReferences(ctx)
+	cancel := f.anticipate()
 	if err := r.commitDetached(ctx, store.Commit{Changes: slices.Concat(f.changes, with), Conditions: b.q.Relied}); err != nil {
+		cancel()
 		return err
 	}
 

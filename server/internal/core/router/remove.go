@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"banyan/access"
+	"banyan/internal/batchid"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/store"
@@ -64,6 +65,7 @@ func (r *Router) proposeRemove(ctx context.Context, who access.Principal, q *Req
 		p := r.proposal(who, controller.OpRemove, below[i].Path)
 		p.At, p.Schema = &below[i], below[i].Schema
 		p.Along = below[i].ID != c.ID
+		_, p.Source = batchid.Of(q.ID)
 		if k, known := r.Kinds[below[i].Schema.Kind]; known {
 			if err := k.Controller.Check(ctx, p); err != nil {
 				return nil, err

@@ -36,6 +36,7 @@ type Quote struct {
 	Subject model.Path   `json:"subject,omitzero"`
 	Sites   []model.Path `json:"sites,omitempty"`
 	Named   []model.Path `json:"named,omitempty"`
+	Stray   bool         `json:"stray,omitempty"` // see FieldStray
 }
 
 // With returns a copy that also has these quotes.
@@ -93,6 +94,64 @@ func (a About) Subject(kind string, root model.Path) *access.Subject {
 	return s
 }
 
+// Anticipate makes the incidents and entries that quote something that moves also depend on its new
+// path, until they next change. Call it before access rules follow a move, since an incident's owner rewrites
+// its paths only afterwards. cancel takes it back.
+func (x *Index) Anticipate(to func(model.Path) (model.Path, bool)) (cancel func()) {
+	if x == nil {
+		return func() {}
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	replaced := map[model.Path][2]*entry{}
+	for path, old := range x.entries {
+		if moved := movedQuotes(old.Quotes, to); len(moved) > 0 {
+			e := *old
+			e.Quotes = slices.Concat(old.Quotes, moved)
+			x.entries[path], replaced[path] = &e, [2]*entry{old, &e}
+		}
+	}
+
+	return func() {
+		x.mu.Lock()
+		defer x.mu.Unlock()
+		for path, pair := range replaced {
+			if x.entries[path] == pair[1] {
+				x.entries[path] = pair[0]
+			}
+		}
+	}
+}
+
+// movedQuotes returns copies, with the new paths, of the quotes that name something that moves.
+func movedQuotes(quotes []access.Entity, to func(model.Path) (model.Path, bool)) (moved []access.Entity) {
+	for _, q := range quotes {
+		changed := false
+		follow := func(path *model.Path) {
+			if now, moves := to(*path); moves {
+				*path, changed = now, true
+			}
+		}
+		follow(&q.Path)
+		if q.Subject != nil {
+			s := *q.Subject
+			s.Sites, s.Named = slices.Clone(s.Sites), slices.Clone(s.Named)
+			follow(&s.Root)
+			follow(&s.Path)
+			for _, paths := range [][]model.Path{s.Sites, s.Named} {
+				for i := range paths {
+					follow(&paths[i])
+				}
+			}
+			q.Subject = &s
+		}
+		if changed {
+			moved = append(moved, q)
+		}
+	}
+	return moved
+}
+
 // readIncident derives the subject of ROOT/incidents, ROOT/incidents/ID or ROOT/incidents/ID/ENTRY.
 func (x *Index) readIncident(c *tree.Context) access.Subject {
 	kind, root := c.Schema.Kind, c.Path.Parent()
@@ -113,6 +172,11 @@ func (x *Index) readIncident(c *tree.Context) access.Subject {
 	text := c.SettingNamed(SettingAbout).Text()
 	if len(text) > maxAboutBytes || json.Unmarshal([]byte(text), &about) != nil {
 		return access.Subject{Kind: kind, Root: root, Unreadable: true}
+	}
+	for _, q := range about.Quotes {
+		if q.Stray {
+			x.noteStray(below(root, q.Subject.String()))
+		}
 	}
 	return *about.Subject(kind, root)
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"banyan/access"
 	"banyan/model"
@@ -24,13 +25,16 @@ type Index struct {
 
 	Handovers Handovers // set before the node runs; may be nil
 
+	marked sync.Map     // the paths of strays; see noteStray
+	marks  atomic.Int64 // their number
+
 	mu      sync.RWMutex // guards the rest
 	entries map[model.Path]*entry
 	mounts  map[model.Path]mount // by the path of the mount's context, at every tier
 	points  map[model.Path]int   // how many of this node's mounts are at each path
 
 	partless   map[model.Path]bool                  // devices that have no summaries, although others of their kind do
-	addressed  map[model.Path]bool                  // contexts that hold addresses
+	addressed  map[model.Path]bool                  // the strays in the tree
 	deviceDown map[model.Path]*entry                // each definition of that name
 	central    map[model.Path]map[model.Path]*entry // definitions that may watch mounted devices, by their owner's root
 }
@@ -146,7 +150,7 @@ func (x *Index) Put(c tree.Context) {
 		return
 	}
 	declared := x.Declared(c.Schema.Kind)
-	if declared.Traits.HoldsAddresses() {
+	if declared.Traits.HoldsAddresses() && !x.isInAddressFolder(c.Path) {
 		x.addressed[c.Path] = true
 	}
 	if declared.Traits.OptionalParts {

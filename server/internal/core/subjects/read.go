@@ -46,6 +46,7 @@ func (x *Index) readAlert(c *tree.Context, root model.Path) access.Subject {
 	var record struct {
 		Definition, Path string
 		Covers, Named    []string
+		Stray            bool
 	}
 	state := c.SettingNamed("state").Text()
 	if head, _, found := strings.Cut(state, `,"key":`); found && !strings.Contains(head, LinkDown) {
@@ -61,6 +62,9 @@ func (x *Index) readAlert(c *tree.Context, root model.Path) access.Subject {
 		if exact := below(model.Root, prefix); x.reachOf(c).Contains(exact) {
 			root = exact
 		}
+	}
+	if record.Stray {
+		x.noteStray(below(root, record.Path))
 	}
 	return x.alert(root, below(root, record.Definition), record.Path, record.Covers, record.Named)
 }

@@ -45,6 +45,7 @@ func (x *Index) AlertOf(definition model.Path, e *model.KeptEvent) access.Entity
 	}
 	var subject, anchor, text string
 	var sites, named []string
+	isStray := false
 	for _, f := range e.Fields {
 		switch f.Name {
 		case FieldSubject:
@@ -55,6 +56,8 @@ func (x *Index) AlertOf(definition model.Path, e *model.KeptEvent) access.Entity
 			named = strings.Split(f.Value.Text(), ",")
 		case FieldAnchor:
 			anchor = f.Value.Text()
+		case FieldStray:
+			isStray = true
 		case FieldText:
 			text = f.Value.Text()
 		}
@@ -75,6 +78,9 @@ func (x *Index) AlertOf(definition model.Path, e *model.KeptEvent) access.Entity
 		s.Named = append(s.Named, target)
 	}
 	s.Path = now.translate(s.Path)
+	if isStray {
+		x.noteStray(s.Path)
+	}
 	for i, path := range s.Named {
 		s.Named[i] = now.translate(path)
 	}

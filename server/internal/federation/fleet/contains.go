@@ -1,6 +1,23 @@
 package fleet
 
-import "banyan/tree"
+import (
+	"banyan/model"
+	"banyan/tree"
+)
+
+// managedRoots returns the paths of the sites that an assignment selects, and that accept it.
+func (f *Fleet) managedRoots(stored *tree.Context) (roots []model.Path) {
+	a, err := f.parseStored(stored)
+	if err != nil {
+		return nil
+	}
+	for _, s := range f.sitesOf(a) {
+		if f.isManaged(a, s) {
+			roots = append(roots, s.root)
+		}
+	}
+	return roots
+}
 
 // Containing returns this node's first enabled assignment that contains a site's context, and would
 // therefore recreate it. It parses the assignments itself, since the reconciler may be a pass behind.

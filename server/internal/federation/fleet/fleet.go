@@ -72,6 +72,7 @@ func New(cfg Config) *Fleet {
 // Module registers the fleet with a node.
 func (f *Fleet) Module() controller.Module {
 	kind := controller.Kind{Controller: assignments{fleet: f}, Implied: implied, Folder: folder, Shows: map[string]bool{functionStatus: true, functionLeftovers: true, functionTry: true}}
+	kind.Foreign = &controller.ForeignPaths{Setting: settingFile, Means: model.HoldsPaths, Roots: f.managedRoots}
 	return controller.Module{
 		Name: "fleet", Kinds: []controller.Declaration{{Schema: schema, Kind: kind}}, Checks: f.checkOwnTags,
 		Observe: func(changed []tree.Context, _ []tree.Tombstone) {

@@ -108,7 +108,7 @@ func (f *Federation) Module() controller.Module {
 				Schema: ExportSchema,
 				Kind:   controller.Kind{Controller: exportController{f}, Folder: controller.ExportsPath, Shows: map[string]bool{links.FunctionPreview: true}},
 			},
-			{Schema: mountSchema, Kind: controller.Kind{Controller: mountController{f}, Folder: controller.MountsPath}},
+			{Schema: mountSchema, Kind: controller.Kind{Controller: mountController{f}, Folder: controller.MountsPath, Foreign: replication.CopyWherePaths}},
 		},
 		Observe: func(changed []tree.Context, removed []tree.Tombstone) {
 			f.sent.Observe(changed, removed)

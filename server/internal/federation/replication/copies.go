@@ -13,6 +13,7 @@ import (
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/federation/links"
 	"banyan/store/eventlog"
+	"banyan/tree"
 )
 
 // SettingCopyEvents is the minimum severity of a mount's events that are copied here.
@@ -28,6 +29,12 @@ const SettingCopyWhere = "copy_where"
 // CopyWhereSetting declares SettingCopyWhere.
 var CopyWhereSetting = model.Option(SettingCopyWhere, model.Plain, model.String(""),
 	"An extra condition that copied events must meet, such as name == \"trap\" && fields.level < 0.2. path is relative to the mount. If you change it, events that it excluded before are fetched.")
+
+// CopyWherePaths lets a move find the paths in SettingCopyWhere.
+var CopyWherePaths = &controller.ForeignPaths{Setting: SettingCopyWhere, Means: model.HoldsCode, Roots: func(mount *tree.Context) []model.Path {
+	point, _ := model.ParsePath(mount.SettingNamed(controller.SettingPath).Text()) // the mount's controller has checked it
+	return []model.Path{point}
+}}
 
 // CheckCopied validates a mount's copy_events setting.
 func CheckCopied(text string) error {

@@ -44,6 +44,7 @@ type Alert struct {
 	Covers               []model.Path        // the subtrees for which it is the root cause
 	Named                []model.Path        // further contexts in its message
 	Blinded              []lifecycle.Blinded // the limits that it is about, if they can no longer be judged
+	stray                bool                // see subjects.FieldStray
 	unwatched            []model.Pattern     // for an alert about a failing definition: the patterns that it watches
 
 	Current   string            // the latest value of a series, at most a minute old

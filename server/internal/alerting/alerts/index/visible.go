@@ -46,7 +46,7 @@ var linkDownPath = model.MustPath(subjects.LinkDown)
 
 // Quote returns what decides who may see a copy of the alert.
 func (a *Alert) Quote() subjects.Quote {
-	q := subjects.Quote{Path: a.Context, Kind: access.KindOpenAlert, Subject: a.Path, Named: a.Named}
+	q := subjects.Quote{Path: a.Context, Kind: access.KindOpenAlert, Subject: a.Path, Named: a.Named, Stray: a.stray}
 	if a.isLinkDown() {
 		q.Sites = a.Covers
 	}

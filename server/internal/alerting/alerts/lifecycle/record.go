@@ -76,6 +76,7 @@ type Identification struct {
 	Path       model.Path   `json:"path"`
 	Variable   string       `json:"variable,omitempty"`
 	Named      []model.Path `json:"named,omitempty"` // other contexts in its message or value; package subjects parses only up to Key
+	Stray      bool         `json:"stray,omitempty"` // see subjects.FieldStray
 	Key        string       `json:"key"`             // identifies the alert within its definition
 
 	// Subject is the ID of the context at Path. Identity is the text whose digest is Key, if that
