@@ -113,6 +113,7 @@ func (n *Node) allModules() []controller.Module {
 	n.devices.Succession = n.history.CheckSuccession
 	n.env().Subjects.Handovers = n.history
 	n.peers.MoveSite = siteService.MoveSite
+	n.peers.IsNamed = siteService.IsNamed
 	coverageService := coverage.New(coverage.Config{
 		Env: n.env(), Router: n.router, Links: n.peers.Links, Backups: n.peers.Shelf, History: n.history, Checks: n.checks, Alerts: n.alerts, Notify: notifier,
 		OwnBackups: n.backups,
@@ -278,7 +279,7 @@ func (n *Node) compose(context.Context) error {
 	n.correlation = correlation.New(correlation.Config{Env: env, Router: n.router, Logs: n.logs, Searcher: n.searcher, Coverage: n.peers})
 	n.topology = cabling.New(cabling.Config{Env: env, Decider: n.router.Decider, Prompt: n.devices.Manager.PromptDevice})
 	n.checks = checks.New(checks.Config{
-		Env: env, Router: n.router, Of: n.devices.Manager.Checks, Drivers: n.cfg.Drivers, Profiles: storedprofiles.In(n.profiles),
+		Env: env, Router: n.router, Of: n.devices.Manager.Checks, Rows: n.devices, Drivers: n.cfg.Drivers, Profiles: storedprofiles.In(n.profiles),
 		Neighbours: n.topology.Neighbours, BackUpSoon: n.backups.NoteChange, Engine: func() checks.Engine { return n.alerts },
 	})
 	n.receivers = receiver.New(receiver.Config{Env: env, Router: n.router, Archive: n.history.Archive(), Healthy: func() bool { return n.api.Healthy() }})

@@ -133,6 +133,7 @@ func TestNextSiteSeesNoEventsOfARetiredOne(t *testing.T) {
 		n.same("events of the site", found(), 1)
 
 		n.retire("hq", &apiv1.RetireRequest{Path: "/sites/laboe"})
+		n.callLinks("hq", "continue_site", "mount=/sites/laboe")
 		n.linkSpare("hq", "laboe", "/sites/laboe")
 		n.same("events for a user of the next site", found(), 0)
 	})

@@ -140,6 +140,7 @@ func TestHandedOverPastOutlivesTheNewProbe(t *testing.T) {
 		n.retire("hq", &apiv1.RetireRequest{Path: "/sites/laboe"})
 		n.same("the chart of the retired site", n.chart("hq", pump), "100 110 not-recorded")
 		n.same("the number of series", n.instant("hq", once), "1")
+		n.callLinks("hq", "continue_site", "mount=/sites/laboe")
 		n.linkSpare("hq", "laboe", "/sites/laboe")
 		n.create("hq", pump, "simulator", "poll_interval=1m")
 		n.meterReads("hq", pump, "120")

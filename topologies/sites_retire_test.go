@@ -72,6 +72,7 @@ removed samples /sites/laboe`
 		n.must(n.Restart("laboe"))
 		time.Sleep(time.Minute)
 		n.same("the retired site is there", n.exists("hq", laboeMeter), false)
+		n.callLinks("hq", "continue_site", "mount=/sites/laboe")
 		n.linkSpare("hq", "laboe", "/sites/laboe")
 		n.create("hq", laboeMeter, "simulator", "poll_interval=1m")
 		n.meterReads("hq", laboeMeter, "140")

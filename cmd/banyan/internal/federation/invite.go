@@ -21,7 +21,7 @@ func newInvite(c *cli.Invocation) *cobra.Command {
 	var as, mount, right, dials, again, below string
 	var exports, addresses []string
 	var expires time.Duration
-	var secrets bool
+	var secrets, continues bool
 	var proxy cli.ProxyFlags
 	var many reusableFlags
 	cmd := &cobra.Command{
@@ -60,6 +60,10 @@ dials the other's addresses. Exports, mounts and data are kept.`,
 			return cobra.ExactArgs(1)(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			isOwnMount := as == "consumer" && again == "" && !cmd.Flags().Changed("below") && !many.wanted(cmd, mount)
+			if continues && !isOwnMount {
+				return cli.Usagef(cmd, "--continues needs --as consumer, for one site that this node mounts itself")
+			}
 			if many.wanted(cmd, mount) {
 				return many.invite(c, cmd, args, cli.Texts("mount", mount, "addresses", strings.Join(addresses, ","), "expires", expires.String()))
 			}
@@ -94,6 +98,11 @@ dials the other's addresses. Exports, mounts and data are kept.`,
 				return err
 			}
 			defer stop()
+			if continues {
+				if _, err := client.Call(ctx, model.Address{Path: cli.LinksPath, Name: "continue_site"}, cli.Named{Texts: cli.Texts("mount", mount)}); err != nil {
+					return err
+				}
+			}
 			answer, err := client.Call(ctx, model.Address{Path: cli.LinksPath, Name: "invite"}, given)
 			if err != nil && cli.ProbeRoot.MatchString(mount) {
 				c.Note("`banyan tenants probes invite TENANT NAME` invites a tenant's probe, also as its administrator or through a front node.")
@@ -109,6 +118,7 @@ dials the other's addresses. Exports, mounts and data are kept.`,
 	flags.StringVar(&below, "below", "", "`PATH` of a mounted node that invites instead of this one, as consumer")
 	flags.StringVar(&as, "as", "", "role of this node: consumer or provider")
 	flags.StringVar(&mount, "mount", "", "as consumer: path at which to mount the peer's tree")
+	flags.BoolVar(&continues, "continues", false, "as consumer: take over the rules, routes and history of the site that was retired at --mount")
 	flags.StringVar(&right, "right", "", "as provider: highest right granted (default view)")
 	flags.BoolVar(&secrets, "secrets", false, cli.SecretsUsage)
 	flags.Bool("related", true, relatedUsage)

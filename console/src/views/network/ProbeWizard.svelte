@@ -1,5 +1,6 @@
 <!-- Adds a probe: invites it, shows the command for its machine, and watches it arrive. -->
 <script lang="ts">
+  import { asProblem } from '../../api/http';
   import { Action, Resource } from '../../api/resource.svelte';
   import { ask, byName, call, describe } from '../../api/tree';
   import type { Context } from '../../api/types';
@@ -28,6 +29,9 @@
   let typedMount = $state<string>();
   let typedAddresses = $state<string>();
   let terms = $state<Terms>({ right: 'configure', secrets: true, fleet: false, support: false, listens: false });
+  /** The mount point at which the node has refused the probe, because a site was retired there. */
+  let retiredAt = $state<string>();
+  let continues = $state(false);
   let invitation = $state.raw<{ token: string; expires: string; addresses: string }>();
 
   const name = $derived(slug(label));
@@ -73,8 +77,12 @@
   async function invite() {
     if (!within(mount, root)) throw new Error(`A probe of ${parent} is mounted below ${root}`);
     const own = root === '/' ? mount : join(mount.slice(root.length));
+    if (continues && retiredAt === mount) await call('/links:continue_site', { texts: { mount } });
     const { results } = await call(`${join(root, 'links')}:invite_probe`, {
       texts: { name, mount: own, expires: '1h', ...(addresses ? { addresses } : {}) },
+    }).catch((error: unknown) => {
+      if (root === '/' && asProblem(error).message.includes('was retired at')) [retiredAt, continues] = [mount, false];
+      throw error;
     });
     chosen = root;
     invitation = byName(results) as typeof invitation;
@@ -122,6 +130,12 @@
         oninput={(e) => (typedMount = e.currentTarget.value)}
       />
     </label>
+    {#if retiredAt === mount}
+      <label class="row">
+        <input type="checkbox" bind:checked={continues} />
+        It continues the retired site, with its access rules, routes and history
+      </label>
+    {/if}
     <ProbeAddress bind:addresses={() => addresses, (text) => (typedAddresses = text)} {parent} {offer} {accepts} />
     <ProbeTerms bind:terms {parent} />
   {:else}

@@ -40,7 +40,7 @@ func (s *Service) HandOver(ctx context.Context, q *apiv1.HandOverRequest) (*apiv
 		return nil, err
 	}
 
-	h := &handover{Service: s, who: auth.CallerOf(ctx).Principal, q: q, move: &references.Move{From: from, To: to}, batch: batchid.New(batchid.Handover)}
+	h := &handover{Service: s, who: auth.CallerOf(ctx).Principal, q: q, move: &references.Move{From: from, To: to, Recreates: true}, batch: batchid.New(batchid.Handover)}
 	if err := h.plan(ctx); err != nil {
 		return nil, s.auditIfDenied(ctx, opHandOver, from, err)
 	}
@@ -74,6 +74,7 @@ func (h *handover) run(ctx context.Context) error {
 	defer cancel()
 	if !h.resumes {
 		h.carryHandling(ctx)
+		h.carryRowKeys(ctx)
 		if err := h.apply(ctx, false, h.create); err != nil {
 			return err
 		}

@@ -147,6 +147,14 @@ func (s *Service) addHistory(ctx context.Context, list *inventory, found *site, 
 	return nil
 }
 
+// IsNamed reports whether addSettings would list anything for a user who sees all.
+func (s *Service) IsNamed(point model.Path) bool {
+	same := &references.Move{From: point, To: point}
+	return slices.ContainsFunc(s.referrers(model.Root, s.cfg.ID, point), func(c tree.Context) bool {
+		return len(mentionsIn(&c, s.cfg.Kinds.Declared(c.Schema.Kind), same, same)) > 0
+	})
+}
+
 // addSettings lists this node's settings that name a site. They would apply to the next one at its path.
 func (s *Service) addSettings(list *inventory, who access.Principal, point model.Path) {
 	same := &references.Move{From: point, To: point}

@@ -94,7 +94,8 @@ func (s *Service) findSite(ctx context.Context, who access.Principal, path model
 	return found, nil
 }
 
-// formerSiteAt returns a site that is no longer mounted, if this node still has a copy of its history.
+// formerSiteAt returns a site that is no longer mounted, if this node still has a copy of its history, or a
+// setting that the principal sees and that names it.
 func (s *Service) formerSiteAt(ctx context.Context, who access.Principal, path model.Path) (*site, error) {
 	inUse := false
 	s.cfg.Tree.Walk(path, nil, func(*tree.Context) bool {
@@ -106,7 +107,9 @@ func (s *Service) formerSiteAt(ctx context.Context, who access.Principal, path m
 	}
 
 	copied, err := s.cfg.History.CopiedBelow(ctx, path)
-	if err != nil || copied.Series == 0 {
+	var settings inventory
+	s.addSettings(&settings, who, path)
+	if err != nil || copied.Series+len(settings) == 0 {
 		return nil, cmp.Or(err, s.notMounted(who, path))
 	}
 	if !s.cfg.Router.Decide(who, access.Entity{Path: historyFolder}, model.RightConfigure, true).Allowed { // the copy is the node's, not the site's

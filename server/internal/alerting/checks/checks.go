@@ -23,6 +23,7 @@ type Config struct {
 	Router *router.Router
 	// Of returns the checks of a running device, as devices.Checked does.
 	Of       func(model.ContextID) ([]profiles.DeviceCheck, bool)
+	Rows     RowKeeper
 	Drivers  []devices.Driver
 	Profiles func(controller.View) *profiles.Registry // includes the view's uncommitted changes
 	// Neighbours returns the names of what a port of a device is cabled to.
@@ -99,7 +100,7 @@ func (s *Service) Module() controller.Module {
 	return controller.Module{
 		Name: "checks",
 		Kinds: []controller.Declaration{
-			{Schema: Schema, Kind: controller.Kind{Controller: functions{Service: s}, Fixed: true, Shows: map[string]bool{functionList: true, FunctionExportLearned: true}}},
+			{Schema: Schema, Kind: controller.Kind{Controller: functions{Service: s}, Fixed: true, Shows: map[string]bool{functionList: true, FunctionExportLearned: true, FunctionExportKeys: true}}},
 			{Schema: overrideSchema, Kind: controller.Kind{Controller: overrides{Service: s}, Folder: Path}},
 		},
 		Start: func(ctx context.Context) error {

@@ -41,7 +41,7 @@ func (f functions) Call(ctx context.Context, at *tree.Context, function string, 
 	if _, mounted := controller.MountPoints(f.cfg.Tree).At(path); mounted {
 		return nil, invalid.Input("that node must be of this release, and export its /checks", "the path belongs to another node")
 	}
-	mayBeAbsent := function == functionUnset || function == FunctionImportHandling
+	mayBeAbsent := function == functionUnset || function == FunctionImportHandling || function == FunctionImportKeys
 	if !mayBeAbsent && path != Beside(path, controller.DevicesPath) && !f.hasVisible(by, path) {
 		return nil, invalid.Input("`banyan checks` lists the paths", "there is no such device, row or folder")
 	}
@@ -55,6 +55,10 @@ func (f functions) Call(ctx context.Context, at *tree.Context, function string, 
 		return f.accept(ctx, by, path, given["dry_run"].Bool())
 	case FunctionExportLearned:
 		return f.exportLearned(by, path)
+	case FunctionExportKeys:
+		return f.exportKeys(ctx, by, path)
+	case FunctionImportKeys:
+		return nil, f.importKeys(by, path, given[FieldKeys].Bytes())
 	case FunctionImportHandling:
 		return nil, f.importHandling(by, path, given[FieldHandling].Bytes())
 	case FunctionImportLearned:

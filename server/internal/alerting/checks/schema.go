@@ -159,5 +159,7 @@ var Schema = model.Schema{
 		exportFunction,
 		importFunction,
 		replayFunction,
+		exportKeysFunction,
+		importKeysFunction,
 	},
 }

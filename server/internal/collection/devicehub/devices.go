@@ -78,6 +78,7 @@ type Hub struct {
 	pushed          map[model.ContextID]*contextSink // those with rhythms
 	pendingByParent idmap.Map[*pendingChildren]
 	scraped         map[model.Path]*scrapeTarget
+	expected        map[model.Path]expectedKeys
 	schemas         map[*model.Schema]*model.Schema // encoded schemas of children, by declaration
 }
 
@@ -108,7 +109,7 @@ func New(cfg Config) (*Hub, error) {
 		drivers: cfg.Drivers, wake: make(chan struct{}, 1),
 		specs: map[model.ContextID]devices.Spec{}, touched: map[model.ContextID]bool{}, replaced: map[model.ContextID]bool{},
 		schemas: map[*model.Schema]*model.Schema{}, scraped: map[model.Path]*scrapeTarget{}, deviceSinks: map[model.ContextID]*deviceSink{},
-		pushed: map[model.ContextID]*contextSink{},
+		pushed: map[model.ContextID]*contextSink{}, expected: map[model.Path]expectedKeys{},
 	}
 	if cfg.ReadHistory != nil {
 		h.Disks = disks.New(disks.Config{Env: cfg.Env, Router: cfg.Router, Read: cfg.ReadHistory, Checks: h.checksOfRow})
@@ -185,6 +186,7 @@ func (h *Hub) observe(changed []tree.Context, removed []tree.Tombstone) {
 		}
 		if h.kinds.IsDevice(changed[i].Schema.Kind) {
 			h.touched[changed[i].ID] = true
+			h.adoptRowKeys(&changed[i])
 		}
 	}
 	if len(h.touched) == before && before == 0 {
@@ -328,6 +330,9 @@ func (h *Hub) decryptSecrets(ctx context.Context, spec *devices.Spec) error {
 
 // Check rejects invalid settings by opening a device with the proposed ones, without starting it.
 func (h *Hub) Check(ctx context.Context, p *controller.Proposal) error {
+	if err := h.checkHandedOver(ctx, p); err != nil {
+		return err
+	}
 	if p.Op == controller.OpRemove {
 		if err := h.checkHiddenChildren(p); err != nil {
 			return err

@@ -119,7 +119,7 @@ func TestRepeatsDoNotMakeAValueYounger(t *testing.T) {
 	})
 }
 
-func TestNotesLastAsLongAsTheirContexts(t *testing.T) {
+func TestNotesLastAsLongAsTheirContextsMayReturn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := moduletest.Start(t, func(*moduletest.Node) []controller.Module { return nil })
 		newHub := func() *Hub { return &Hub{tree: n.Tree, store: n.Store, commits: n.Commits, log: n.Log} }
@@ -130,6 +130,8 @@ func TestNotesLastAsLongAsTheirContexts(t *testing.T) {
 			ids[path] = c.ID
 			hub.contextSink(c.ID).WriteNote("path", path)
 		}
+		ids["/forgotten"] = n.Commits.NewID() // the tree has no tombstone of it
+		hub.notes.write(ids["/forgotten"], "path", "/forgotten")
 		if err := hub.saveNotes(t.Context()); err != nil || len(hub.notes.unsaved) > 0 {
 			t.Fatalf("%d notes are unsaved: %v", len(hub.notes.unsaved), err)
 		}
@@ -140,7 +142,7 @@ func TestNotesLastAsLongAsTheirContexts(t *testing.T) {
 		if err := hub.cleanNotes(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		for path, want := range map[string]string{"/stays": "/stays", "/goes": ""} {
+		for path, want := range map[string]string{"/stays": "/stays", "/goes": "/goes", "/forgotten": ""} {
 			var got string
 			if err := hub.readStoredNote(ids[path].String()+" path", &got); err != nil || got != want {
 				t.Errorf("the note of %s is %q: %v", path, got, err)

@@ -66,15 +66,16 @@ func (h *Hub) readStoredNote(key string, into any) error {
 }
 
 // WriteNote implements devices.NoteKeeper.
-func (p *contextSink) WriteNote(name string, value any) {
+func (p *contextSink) WriteNote(name string, value any) { p.hub.notes.write(p.id, name, value) }
+
+func (n *notes) write(owner model.ContextID, name string, value any) {
 	text, _ := json.Marshal(value) // notes are plain data
-	n := &p.hub.notes
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.unsaved == nil {
 		n.unsaved = map[string]*[]byte{}
 	}
-	n.unsaved[p.id.String()+" "+name] = &text
+	n.unsaved[owner.String()+" "+name] = &text
 }
 
 // keepNotes stores notes until ctx ends.
@@ -132,12 +133,14 @@ func (h *Hub) saveNotes(ctx context.Context) error {
 	return nil
 }
 
-// cleanNotes deletes the notes of contexts that no longer exist.
+// cleanNotes deletes the notes of contexts that no longer exist. They stay for as long as the tree remembers
+// the removal, which may be undone.
 func (h *Hub) cleanNotes(ctx context.Context) error {
 	var changes []store.Change
 	err := h.store.Records(ctx, noteSpace, "", func(key string, _ []byte) error {
 		owner, _, _ := strings.Cut(key, " ")
-		if id, err := model.ParseContextID(owner); err != nil || len(h.tree.ByID(id)) == 0 {
+		id, _ := model.ParseContextID(owner) // no context has the zero ID
+		if _, mayReturn := h.tree.Removed(id); !mayReturn && len(h.tree.ByID(id)) == 0 {
 			changes = append(changes, store.DeleteRecord{Space: noteSpace, Key: key})
 		}
 		return nil

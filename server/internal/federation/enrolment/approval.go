@@ -108,12 +108,12 @@ func (l *Enrolment) Approve(ctx context.Context, args controller.Arguments, by s
 	}
 
 	return l.applyDecision(ctx, probes, FunctionApprove, by, func(c *tree.Context) ([]store.Change, error) {
-		return l.approval(c, all[c.SettingNamed(links.SettingJoinedWith).Text()].Tags)
+		return l.approval(ctx, c, all[c.SettingNamed(links.SettingJoinedWith).Text()].Tags)
 	})
 }
 
 // approval returns the changes that approve a probe; none if it needs no approval.
-func (l *Enrolment) approval(c *tree.Context, siteTags string) ([]store.Change, error) {
+func (l *Enrolment) approval(ctx context.Context, c *tree.Context, siteTags string) ([]store.Change, error) {
 	set := store.Set{Target: store.ByID(c.ID), Settings: []store.Setting{{Name: links.SettingApproval, Value: model.String(links.ApprovalGiven)}}}
 	switch {
 	case c.SettingNamed(links.SettingRevoked).Bool():
@@ -127,6 +127,9 @@ func (l *Enrolment) approval(c *tree.Context, siteTags string) ([]store.Change, 
 	set.Settings = append(set.Settings, store.Setting{Name: auth.SettingEnabled}, store.Setting{Name: links.SettingPendingMount})
 	commit := store.Commit{Changes: []store.Change{set}}
 	point, err := model.ParsePath(c.SettingNamed(links.SettingPendingMount).Text())
+	if err == nil {
+		err = l.CheckSuccessor(ctx, point)
+	}
 	if err == nil {
 		err = l.addProbeMount(&commit, c.Path.Base(), point, siteTags)
 	}

@@ -89,7 +89,7 @@ func (l *Enrolment) Invite(ctx context.Context, arguments []model.Argument, by s
 		store.Setting{Name: links.SettingInvitedTill, Value: model.Instant(model.TimeOf(token.Expires))},
 		store.Setting{Name: links.SettingInvitedBy, Value: model.String(by)},
 	))
-	if err := l.addSide(&commit, role, name, args); err != nil {
+	if err := l.addSide(ctx, &commit, role, name, args); err != nil {
 		return nil, err
 	}
 	if _, err := l.Commits.Do(ctx, commit); err != nil {
@@ -160,7 +160,7 @@ func (l *Enrolment) addGrants(settings map[string]model.Value, args controller.A
 }
 
 // addSide adds this node's export or mount for the link to a commit.
-func (l *Enrolment) addSide(commit *store.Commit, role, name string, args controller.Arguments) error {
+func (l *Enrolment) addSide(ctx context.Context, commit *store.Commit, role, name string, args controller.Arguments) error {
 	if err := checkSide(role, args); err != nil {
 		return err
 	}
@@ -184,6 +184,9 @@ func (l *Enrolment) addSide(commit *store.Commit, role, name string, args contro
 			return err
 		}
 		if err := l.CheckEnrol(mountPoint); err != nil {
+			return err
+		}
+		if err := l.CheckSuccessor(ctx, mountPoint); err != nil {
 			return err
 		}
 		terms, err := l.mountTerms(args)
@@ -315,7 +318,7 @@ func (l *Enrolment) Join(ctx context.Context, arguments []model.Argument) ([]mod
 	if err := l.checkDuplicate(token.Node, role, model.Root); err != nil {
 		return nil, err
 	}
-	if err := l.checkJoin(role, args); err != nil {
+	if err := l.checkJoin(ctx, role, args); err != nil {
 		return nil, err
 	}
 	proxy, settings, err := links.ProxyGiven(args)
@@ -340,7 +343,7 @@ func (l *Enrolment) Join(ctx context.Context, arguments []model.Argument) ([]mod
 		store.Setting{Name: links.SettingPeer, Value: model.String(who.Node.String())}, store.Setting{Name: links.SettingPeerName, Value: model.String(response.GetName())},
 		store.Setting{Name: links.SettingRoots, Value: model.Bytes(who.Root.Raw)}, store.Setting{Name: links.SettingAttempt, Value: model.Bytes(attempt[:])},
 	))
-	if err := l.addSide(&commit, role, name, args); err != nil {
+	if err := l.addSide(ctx, &commit, role, name, args); err != nil {
 		return nil, err
 	}
 	if _, err := l.Commits.Do(ctx, commit); err != nil {
@@ -383,7 +386,7 @@ func (l *Enrolment) joinedBefore(ctx context.Context, attempt []byte) (tree.Cont
 }
 
 // checkJoin validates the arguments of a join by building its commit and discarding it.
-func (l *Enrolment) checkJoin(role string, args controller.Arguments) error {
+func (l *Enrolment) checkJoin(ctx context.Context, role string, args controller.Arguments) error {
 	if l.mountsInTenant(args) {
 		return errProbeDials
 	}
@@ -396,7 +399,7 @@ func (l *Enrolment) checkJoin(role string, args controller.Arguments) error {
 	if _, exists := l.Tree.Lookup(path); exists && args.Text("name", "") != "" {
 		return &model.Error{Kind: model.KindExists, Detail: "there is a link called " + name + " already", Remedy: "give another name"}
 	}
-	return l.addSide(&discarded, role, name, args)
+	return l.addSide(ctx, &discarded, role, name, args)
 }
 
 // FreeName returns name, with a numeric suffix if it is taken.

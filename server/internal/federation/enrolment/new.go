@@ -20,6 +20,8 @@ type Enrolment struct {
 	// HasHistory reports whether this node has copied history from below a path. It must be set
 	// before the node runs.
 	HasHistory func(ctx context.Context, below model.Path) (bool, error)
+	// IsNamed reports whether a setting of this node names a path, or one below it. It must be set too.
+	IsNamed func(model.Path) bool
 }
 
 // New returns the enrolment part of a node's federation module. rotateRoot replaces the node's root

@@ -9,7 +9,6 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/federation/links"
-	"banyan/store"
 	"banyan/tree"
 )
 
@@ -17,18 +16,6 @@ import (
 var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$`)
 
 const nameRule = "up to 63 of A-Z a-z 0-9 _ . - and starts with a letter or a digit"
-
-// spaceRetired has an empty record for each path at which a site was retired.
-const spaceRetired = "retired-sites"
-
-// Retired returns the changes that stop reusable invitations from reusing the mount points of a
-// retired site. Otherwise its events, history, routes and access rules would pass to a new probe.
-func Retired(points []model.Path) (changes []store.Change) {
-	for _, point := range points {
-		changes = append(changes, store.PutRecord{Space: spaceRetired, Key: point.String(), Value: []byte{}})
-	}
-	return changes
-}
 
 // checkFolder refuses a folder in which no probe of a reusable invitation can be mounted.
 func (l *Enrolment) checkFolder(folder model.Path) error {

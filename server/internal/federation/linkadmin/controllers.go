@@ -61,6 +61,8 @@ func (m linksController) Call(ctx context.Context, at *tree.Context, function st
 		return m.Approve(ctx, controller.ArgumentsOf(arguments), by.Chain.String())
 	case enrolment.FunctionReject:
 		return m.Reject(ctx, controller.ArgumentsOf(arguments), by.Chain.String())
+	case enrolment.FunctionContinueSite:
+		return nil, m.ContinueSite(ctx, controller.ArgumentsOf(arguments))
 	case enrolment.FunctionTagSite:
 		return nil, m.TagSite(ctx, controller.ArgumentsOf(arguments), by)
 	case uptake.FunctionName:
@@ -204,7 +206,7 @@ func (k exportController) Call(ctx context.Context, at *tree.Context, f string, 
 type mountController struct{ *Federation }
 
 // Check validates a mount, and keeps it from overlapping other mounts or local contexts.
-func (k mountController) Check(_ context.Context, p *controller.Proposal) error {
+func (k mountController) Check(ctx context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
 		return nil
 	}
@@ -241,6 +243,11 @@ func (k mountController) Check(_ context.Context, p *controller.Proposal) error 
 	path, err := model.ParsePath(p.After(controller.SettingPath).Text())
 	if err != nil {
 		return err
+	}
+	if stays := p.At != nil && p.At.SettingNamed(controller.SettingPath).Text() == path.String(); !stays {
+		if err := k.CheckSuccessor(ctx, path); err != nil {
+			return err
+		}
 	}
 	return k.CheckEnrol(path)
 }

@@ -28,6 +28,7 @@ var LinksSchema = model.Schema{
 	Functions: slices.Concat(enrolment.InvitationFunctions, enrolment.ProbeFunctions, links.NodeFunctions, []model.Function{
 		uptake.Function,
 		links.ListeningFunction,
+		enrolment.ContinueFunction,
 		{Name: links.FunctionInvite, Right: model.RightAdminister, Local: true,
 			Description: "Creates a link and a single-use invitation for another node to join it.",
 			Parameters: []model.Field{
