@@ -150,6 +150,7 @@ func TestDisplayReadsNoAddressOfAChannelThatIsNotThere(t *testing.T) {
 		}
 		if name != "hidden" {
 			hamburg.remove("/elsewhere/" + name)
+			hamburg.set("/alerts/"+name, "enabled", model.Bool(false)) // it would end by itself after a minute
 			hamburg.until("the alert ends", func() bool { return !hamburg.has(raised.Context.String()) })
 		}
 	}

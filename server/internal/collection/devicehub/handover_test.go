@@ -6,12 +6,15 @@ import (
 	"testing/synctest"
 	"time"
 
+	"banyan/devices"
 	"banyan/model"
 	"banyan/tree"
+
+	"github.com/hashicorp/go-hclog"
 )
 
 func awaitingKeys() *Hub {
-	return &Hub{tree: tree.New(tree.Config{}), expected: map[model.Path]expectedKeys{}}
+	return &Hub{tree: tree.New(tree.Config{}), expected: map[model.Path]expectedKeys{}, log: hclog.NewNullLogger()}
 }
 
 func TestExpectedRowKeysAreLimited(t *testing.T) {
@@ -36,7 +39,8 @@ func TestExpectedRowKeysAreLimited(t *testing.T) {
 }
 
 func FuzzExpectedRowKeysAreOnlyKeys(f *testing.F) {
-	for _, seed := range []string{`{"rows of ports":[{"name":"a b","segment":"a-b"}]}`, `{"former names":null}`, `{"rhythms":{}}`, `null`, `[`} {
+	for _, seed := range []string{`{"rows of ports":[{"name":"a b","segment":"a-b"}]}`, `{"rows of ports":[{"name":"a b","segment":"x"},{"name":"a/b","segment":"x"}]}`,
+		`{"former names":null}`, `{"rhythms":{}}`, `null`, `[`} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
@@ -47,6 +51,12 @@ func FuzzExpectedRowKeysAreOnlyKeys(f *testing.F) {
 			if name := key[len(device.ID.String())+1:]; err != nil || !isKeyNote(name) {
 				t.Errorf("%q has written the note %q: %v", data, name, err)
 			}
+		}
+
+		var namer devices.Namer
+		namer.Recall(&contextSink{hub: hub}, "ports", nil, nil)
+		if one, other := namer.Segment("a b"), namer.Segment("a/b"); one == other {
+			t.Errorf("with %q, two rows share the segment %q", data, one)
 		}
 	})
 }
