@@ -112,6 +112,7 @@ var matrixArguments = map[string][]string{
 
 	"checks:export_learned": {"path={root}/devices/pump"}, "checks:import_learned": {"path={root}/devices/pump", "learned=W10="},
 	"checks:export_row_keys": {"path={root}/devices/pump"}, "checks:import_row_keys": {"path={root}/devices/next", "keys=e30="},
+	"checks:import_handling": {"path={root}/devices/next", "handling=W10="},
 	"checks:replay": {"from={hour ago}", `changes={"columns":[{"name":"path","type":"string"},{"name":"kind","type":"string"},{"name":"setting","type":"string"},` +
 		`{"name":"value","type":"string"}],"rows":[["/alerts/hot","alert","when","value > 95"],["/checks/a","check-override","check","certificate"]]}`},
 	"checks:set": {"check=certificate", "delay=2s"}, "checks:unset": {"check=certificate"}, "checks:accept": {"path={root}/devices"},
