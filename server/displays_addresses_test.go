@@ -141,6 +141,7 @@ func TestDisplayReadsNoAddressOfAChannelThatIsNotThere(t *testing.T) {
 	t.Parallel()
 	n, hamburg := startNode(t), makeNode(t, "hamburg")
 	n.must(setRequest("/system", auth.SettingAPIRate, model.Int64(0)))
+	var ending []string
 	for _, name := range []string{"gone", "quoted", "hidden"} {
 		createFromText(t, hamburg.Node, "/elsewhere/"+name, "webhook", "url=http://127.0.0.1:1/"+topicWord+name)
 		createFromText(t, hamburg.Node, "/alerts/"+name, "alert", "watch=/elsewhere/"+name+":state", "when=true", "message={settings.url}")
@@ -150,10 +151,11 @@ func TestDisplayReadsNoAddressOfAChannelThatIsNotThere(t *testing.T) {
 		}
 		if name != "hidden" {
 			hamburg.remove("/elsewhere/" + name)
-			hamburg.set("/alerts/"+name, "enabled", model.Bool(false)) // it would end by itself after a minute
-			hamburg.until("the alert ends", func() bool { return !hamburg.has(raised.Context.String()) })
+			ending = append(ending, raised.Context.String())
 		}
 	}
+	hamburg.until("only transitions and the incident are left of the ended alerts", func() bool { return !slices.ContainsFunc(ending, hamburg.has) })
+
 	hq := &linkedNode{Node: n.Node, t: t}
 	invitation := hq.call("/links", "invite", textArgument("name", "hamburg"), textArgument("role", "consumer"), textArgument("mount", "/hamburg"))
 	hamburg.call("/links", "join", textArgument("token", invitation["token"].Text()), textArgument("paths", "/system,/alerts/**,/incidents/**"))
