@@ -95,6 +95,7 @@ func (c *copier) round(ctx context.Context, leader *Member) error {
 	}
 	if err == nil {
 		c.copied.Store(c.term)
+		c.copyAge.reset()
 	}
 	return err
 }

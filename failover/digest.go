@@ -12,6 +12,7 @@ import (
 	"banyan/internal/backoff"
 	"banyan/model"
 	"banyan/store"
+	"banyan/store/eventlog"
 )
 
 // The leader asks for a digest by committing an empty group of commits, which older versions treat
@@ -29,6 +30,8 @@ type digester struct {
 	last   atomic.Pointer[digest]
 	cancel context.CancelFunc
 	work   sync.WaitGroup
+
+	scrubbed [model.Logs]model.EventKey // where scrubEvents goes on
 }
 
 func (d *digester) stop() {
@@ -77,9 +80,30 @@ func (r *replica) startDigest(index uint64) {
 			d.last.Store(nil)
 		} else {
 			maps.Copy(sums, events)
+			r.scrubEvents(ctx)
 			d.last.Store(&digest{Index: index, Sums: sums})
 		}
 	})
+}
+
+// scrubPages is how many pages of 1,000 events of each log a member verifies with each digest.
+const scrubPages = 100
+
+// scrubEvents reads the next events of each log, and begins again at its end. Events are not in the
+// digest, because each member drops them at its own moment. Instead, reading verifies the checksums
+// that they got from the replicated entry, and a member whose files fail them counts as damaged.
+func (r *replica) scrubEvents(ctx context.Context) {
+	for kind, log := range r.logs {
+		after := &r.digests.scrubbed[kind]
+		for range scrubPages {
+			page, err := log.Read(ctx, eventlog.Query{After: *after})
+			if err != nil || !page.Full {
+				*after = 0
+				break
+			}
+			*after = page.Reached
+		}
+	}
 }
 
 func (r *replica) failIfCorrupt(err error) {

@@ -12,3 +12,11 @@ func Resignations(ctx context.Context, dir string) (count int) {
 	}
 	return count
 }
+
+// Witnessed returns the highest commit that a member knows of, and the end of its log.
+func Witnessed(ctx context.Context, dir string, member int) (witnessed, last uint64) {
+	if _, reports, _ := askFrom(ctx, dir, nil); reports != nil && reports[member] != nil {
+		return reports[member].Witnessed, reports[member].Last
+	}
+	return 0, 0
+}

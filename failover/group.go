@@ -35,6 +35,9 @@ type GroupConfig struct {
 	Listeners map[string]net.Listener
 	// Copied are files and folders of the node's directory that followers copy in the background.
 	Copied []string
+	// Compared is a pattern for files of the node's directory that an administrator copies to every
+	// member. A member whose files differ from the leader's has a problem in the status. It may be empty.
+	Compared string
 	// Lead runs the node for one leadership, until ctx ends. An error stops the member, unless the
 	// leadership was over by then and the error is not ErrStuck.
 	Lead func(ctx context.Context, t *Term) error
@@ -109,6 +112,9 @@ type Group struct {
 	restarting     atomic.Bool                        // a rebuild is scheduled, and the files are still the former ones
 	lastReports    atomic.Pointer[map[string]*report] // the members' last reports, by key
 	copied         atomic.Uint64                      // the last term in which all files were copied
+	witnessed      atomic.Uint64                      // the highest index that a member has reported as applied
+	compared       atomic.Uint64                      // checksum of the files of GroupConfig.Compared; 0 until they have settled
+	copyAge        copyAge
 
 	snapshotWanted   chan raft.SnapshotMeta // passes a needed snapshot to fetchSnapshots, if that is idle
 	snapshotsSending atomic.Int32           // number of snapshots being sent, during which the log is held
@@ -176,6 +182,7 @@ func (g *Group) run(ctx context.Context) (err error) {
 		return err
 	}
 	g.noteEventFiles()
+	g.copyAge.load(g.path(copiedFile))
 	g.member, g.id = *self, self.id()
 	if err := g.checkFiles(ctx); err != nil {
 		return err
@@ -263,7 +270,7 @@ func (g *Group) startWorkers(memberCtx context.Context, listener net.Listener) *
 	}
 	for _, task := range []func(context.Context){
 		g.observe, g.transport.run, g.gossip.run, g.watchLeader, g.fetchSnapshots, g.compact, g.copyFiles, g.mirrorPorts,
-		g.watchDisk, g.watchMembers, g.watchPaths, g.watchHistory, g.announceMove, g.runCompanion,
+		g.watchDisk, g.watchMembers, g.watchPaths, g.watchHistory, g.announceMove, g.runCompanion, g.watchCompared,
 	} {
 		work.Go(func() { task(memberCtx) })
 	}
@@ -336,7 +343,7 @@ func (g *Group) leaderID() raft.ServerID {
 
 // muted reports whether the member must neither lead nor stand for election.
 func (g *Group) muted() bool {
-	return g.resigned.Load() || g.diverged.Load() != nil || g.rebuilding.Load()
+	return g.resigned.Load() || g.diverged.Load() != nil || g.rebuilding.Load() || g.lacksCommits()
 }
 
 // leads reports whether this member is the leader.

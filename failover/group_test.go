@@ -40,6 +40,7 @@ type member struct {
 	dir         string
 	full        atomic.Bool
 	hung        atomic.Bool
+	cutFrom     atomic.Pointer[member] // it cannot connect to that one
 	compactions atomic.Int32
 	tail        uint64       // of its log; 8 entries by default
 	mayDiffer   bool         // the test expects it to diverge or to be rebuilt
@@ -130,6 +131,13 @@ func (g *group) start(m *member) {
 		Store: m.files(), Logger: hclog.NewNullLogger(), Started: func() {}, TailEntries: cmp.Or(m.tail, 8), DigestEvery: time.Second,
 		Listen: func(address string) (net.Listener, error) { return net.Listen("tcp", address) },
 		Lead:   func(ctx context.Context, t *failover.Term) error { return g.lead(ctx, m, t) },
+		Copied: []string{"rules.state"}, Compared: "profiles/*.yaml",
+		Dial: func(ctx context.Context, address string) (net.Conn, error) {
+			if to := m.cutFrom.Load(); to != nil && to.Address == address {
+				return nil, syscall.EHOSTUNREACH
+			}
+			return new(net.Dialer).DialContext(ctx, "tcp", address)
+		},
 		Reached: func(step string) {
 			if step == "snapshot recorded" {
 				m.snapshots.Add(1)

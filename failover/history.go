@@ -175,6 +175,7 @@ func (g *Group) watchHistory(ctx context.Context) {
 	for backoff.Sleep(ctx, watchEvery) {
 		g.noteEventFiles()
 		if t := g.term.Load(); t != nil && t.isServing() {
+			g.copyAge.reset()
 			t.yieldIfDamaged(ctx)
 		}
 		leader := g.leader()

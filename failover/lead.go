@@ -88,7 +88,7 @@ func (g *Group) serveTerm(ctx, memberCtx context.Context, t *Term) (err error) {
 	if await(running, func() raft.Future { return g.raft.Barrier(0) }) != nil || g.err() != nil || !t.isCurrent() {
 		return nil //nolint:nilerr // the leadership is over, and the caller sees why
 	}
-	if t.yieldIfDamaged(running) {
+	if t.yieldIfDamaged(running) || t.yieldIfOutdated(running) {
 		return nil
 	}
 	defer func() {

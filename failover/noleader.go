@@ -34,7 +34,11 @@ func NoLeader(members []MemberStatus) (problem, next string) {
 		checkPaths = "if that lasts, check that the members can reach each other's addresses"
 	)
 	count := fmt.Sprintf("%d of %d voters are working, and it takes %d", len(working), voters, majority)
+	complete := slices.ContainsFunc(members, func(m MemberStatus) bool { return m.Voter && m.Works() && !m.lacksWrites })
 	switch {
+	case len(working) >= majority && !complete:
+		return noneHere + ": the working voters lack confirmed writes, so one of them was reverted to a snapshot",
+			"start the members that are down; if they are gone for good, restart the others, which gives up those writes"
 	// A member that does not answer here may lead the ones that do.
 	case len(working) >= majority && silent > 0:
 		return noneHere + ", although a majority of the voters is working", checkPaths

@@ -40,6 +40,9 @@ type report struct {
 	Unsound    bool               `json:"unsound,omitempty"` // it has damaged settings
 	Events     []eventlog.Holding `json:"events,omitempty"`  // by model.Log
 	Digest     *digest            `json:"digest,omitempty"`
+	Witnessed  uint64             `json:"witnessed,omitempty"` // the highest index that it knows to be committed
+	Compared   uint64             `json:"compared,omitempty"`  // see Group.compared
+	CopyAge    time.Duration      `json:"copy_age,omitempty"`  // see copyAge
 
 	// Paths is nil from older releases, and soon after a start.
 	Paths *pathReport `json:"paths,omitempty"`
@@ -56,6 +59,7 @@ func (g *Group) report() report {
 		Unchecked: !g.historyChecked.Load(),
 		Resigned:  g.resignations.recent(), Rebuilding: g.rebuilding.Load(), Digest: g.digests.last.Load(),
 		Damaged: hasLost(events) || g.unsound.Load(), Unsound: g.unsound.Load(), Events: events, Paths: g.paths.report(),
+		Witnessed: g.witnessed.Load(), Compared: g.compared.Load(), CopyAge: g.copyAge.get(),
 	}
 	for id, votes := range g.servers() {
 		if votes {
@@ -202,6 +206,7 @@ func (g *Group) watchMembers(ctx context.Context) {
 			seen[members[i].Key] = reports[i]
 		}
 		g.lastReports.Store(&seen)
+		g.witness(reports)
 		g.checkDigest(members, reports)
 	}
 }

@@ -50,6 +50,9 @@ type MemberStatus struct {
 	cutOff      bool // it does not answer here, but another member reaches it
 	absentVoter bool // see Survey
 	leaderless  bool // a Survey found no leader
+	oldCopies   bool // its copies of the files that bypass the log are much older than the leader's
+	otherFiles  bool // it differs from the leader in the files of GroupConfig.Compared
+	lacksWrites bool // its log ends before a commit that some member knows of
 }
 
 // Works reports whether the member counts towards a majority, if it is a voter.
@@ -112,6 +115,8 @@ func (s *MemberStatus) stateProblem() (problem, next string) {
 		return "member " + s.Name + " has lost event files, or has damaged settings", "check its disk; if it is not rebuilt by itself, " + rebuild + ", and rebuilds the member with --yes"
 	case s.State == StateRebuilding:
 		return "member " + s.Name + " is being rebuilt", "wait until it has caught up"
+	case s.otherFiles:
+		return "member " + s.Name + " has other device profiles than the leader", "copy the folder `profiles` to every member"
 	case !s.Up && !s.Joining && s.leaderless: // replacing it takes a leader
 		return "member " + s.Name + " is down, or cannot be reached from here", "start it, or check the network"
 	case !s.Up && !s.Joining:
@@ -206,11 +211,15 @@ func surveyOf(roster *Roster, reports []*report) []MemberStatus {
 
 // statusOf combines the members with their reports, which are nil for those that did not answer.
 func statusOf(members []Member, reports []*report, votes func(int) bool) []MemberStatus {
-	var last uint64
-	led := false
+	var last, committed uint64
+	var leader *report
 	for _, r := range reports {
-		if r != nil && r.Diverged == "" {
-			last, led = max(last, r.Last), led || r.Leader
+		if r == nil || r.Diverged != "" {
+			continue
+		}
+		last, committed = max(last, r.Last), max(committed, r.Witnessed)
+		if r.Leader {
+			leader = r
 		}
 	}
 	all := make([]MemberStatus, len(members))
@@ -221,12 +230,16 @@ func statusOf(members []Member, reports []*report, votes func(int) bool) []Membe
 			s.Behind = last - min(last, r.Last)
 			s.Difference = r.Diverged
 			s.Disk = r.Disk
+			s.lacksWrites = r.Last < committed
+		}
+		if s.Up && leader != nil {
+			s.oldCopies, s.otherFiles = leader.hasNewerCopies(r), r.hasOtherFiles(leader)
 		}
 		if s.State == StateUp && isDisputed(r, reports, votes) {
 			s.State = StateDisputed
 		} else if s.State == StateUp && slices.ContainsFunc(reports, func(other *report) bool { return other.state() == StateUp && other.supplies(r) }) {
 			s.State = StateDamaged
-		} else if s.State == StateUp && r.Unchecked && led {
+		} else if s.State == StateUp && r.Unchecked && leader != nil {
 			s.State = StateStarting
 		}
 		switch {

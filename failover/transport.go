@@ -158,7 +158,7 @@ func (t *transport) admits(ctx context.Context, call any) bool {
 		t.compareOnce(ctx, sender{raft.ServerID(q.ID), q.Term})
 		g.checkEntries(q.Term, q.LastLogIndex, q.LastLogTerm, nil)
 	default:
-		if g.rebuilding.Load() {
+		if g.rebuilding.Load() || g.losesCommits(call) {
 			return false
 		}
 	}

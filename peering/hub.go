@@ -100,6 +100,9 @@ type HubConfig struct {
 	// Twins is called when two nodes with the same ID alternate on a link, with their latest
 	// addresses. Optional.
 	Twins func(link, address, other string)
+	// Reverted is called when a link's consumer shows that this node was reverted to a snapshot of its
+	// memory. That is only the consumer's claim. Optional.
+	Reverted func(ctx context.Context, link string)
 	// Restores lists this node's own restores from backup.
 	Restores []RestoreID
 	// Succeed pins a peer's rotated root CA in place of the old one on all links with that peer,
@@ -145,6 +148,7 @@ type Hub struct {
 	restarting atomic.Bool // the coming stop is planned
 
 	notices sync.Map // the latest Notice of each link, by its name
+	sent    sync.Map // the *Sent of each consumer, by its ID
 
 	// mu guards links, starting and refusals.
 	mu       sync.Mutex

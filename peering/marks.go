@@ -55,6 +55,13 @@ func (m *Marks) resume(number uint64) (position uint64, known bool) {
 	return 0, false
 }
 
+// highest returns a number that none that was sent exceeds.
+func (m *Marks) highest() uint64 {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.sent[len(m.sent)-1].number
+}
+
 // forget drops all marks. Future numbers are greater than theirs, and than floor.
 func (m *Marks) forget(floor uint64) {
 	m.sent = []mark{{0, max(floor, m.sent[len(m.sent)-1].number) + markAhead}}

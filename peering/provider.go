@@ -27,6 +27,10 @@ type ProviderConfig struct {
 	Marks *Marks            // the consumer's position numbering; new if nil
 	Clock func() model.Time // wall clock; nil to use the time passed in
 	Wake  chan struct{}     // capacity 1, returned by Provider.Wake; optional
+	// Sent outlives the session, and reveals that this node was reverted; see Reverted. Without it, nothing does.
+	Sent *Sent
+	// Reverted is called when the consumer has data of this epoch that it was not sent. It is needed with Sent.
+	Reverted func()
 	// Fresh returns the freshness of this node's mounts. Optional.
 	Fresh func() []HopFreshness
 	// Notice returns the link's latest notice. Optional.
@@ -272,6 +276,7 @@ func (p *Provider) Next(now model.Time) (Out, bool) {
 	if !ok {
 		return out, false
 	}
+	p.noteSent()
 	if out.Raw != nil {
 		p.window.sent(len(out.Raw)+len(out.Batch), now)
 		return out, true

@@ -75,6 +75,9 @@ func (l *link) follow(stream linkv1.LinkService_FollowServer, conn *peerConn) er
 	defer l.removeSession(s)
 	cfg := l.providerConfig(s.export.View)
 	cfg.Marks, cfg.Wake = l.marksOf(s.export.Name), s.nudge
+	if report := l.hub.cfg.Reverted; report != nil {
+		cfg.Sent, cfg.Reverted = l.hub.sentTo(l.cfg.Peer), func() { report(ctx, l.cfg.Name) }
+	}
 	machine := NewProvider(cfg)
 	defer machine.Close()
 	if err := s.handleFrame(machine, first, s.began); err != nil {

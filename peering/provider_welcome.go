@@ -37,7 +37,11 @@ func (p *Provider) welcome(hello *linkv1.Hello, now model.Time) error {
 	common := chain.Common(newest, p.cfg.Chain)
 	p.from = hello.GetChanges()
 	otherView := hello.GetView() != p.cfg.View.ID && !fault.Planted(fault.ResumeAcrossViews)
-	forked := common < newest
+	reverted := p.wasReverted(hello, chain)
+	if reverted {
+		p.cfg.Reverted()
+	}
+	forked := common < newest || reverted
 	switch {
 	case newest == 0:
 	case otherView,

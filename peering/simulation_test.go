@@ -145,6 +145,7 @@ type simLink struct {
 	removals     int
 	paces        []subscription.InterestRule
 	marks        *Marks
+	sent         *Sent
 	marked       model.Epoch
 }
 
@@ -333,7 +334,13 @@ func (l *simLink) join() {
 	l.sim.note("%s joins %s from %d %d in %v; %v at %d, horizon %d", l.consumer.hop.Name, l.provider.hop.Name, l.mirror.place.Changes, l.mirror.place.Samples, l.mirror.place.Chain, l.provider.chain, l.provider.tree.ChangeHead(), l.provider.tree.Horizon())
 	p := l.provider
 	l.c = NewConsumer(l.mirror, "link", []byte("0123456789abcdef"), testBeat)
-	l.p = NewProvider(ProviderConfig{Tree: p.tree, View: l.view(), Node: p.hop.Node, Name: p.hop.Name, Epoch: p.epoch, Chain: p.chain, Beat: testBeat, Clock: p.clock, Marks: l.marksNow()})
+	if l.marked != p.epoch {
+		l.sent = &Sent{}
+	}
+	l.p = NewProvider(ProviderConfig{
+		Tree: p.tree, View: l.view(), Node: p.hop.Node, Name: p.hop.Name, Epoch: p.epoch, Chain: p.chain, Beat: testBeat, Clock: p.clock, Marks: l.marksNow(),
+		Sent: l.sent, Reverted: func() { l.sim.t.Errorf("%s takes itself for reverted", p.hop.Name) },
+	})
 	l.c.heartbeats.clock = l.consumer.clock
 	// None, as at a tier of release 0.3.0; too little; or enough.
 	l.c.hello.GetHello().DifferencesMemory = []uint64{0, 3800, maxRemembered, maxRemembered}[l.sim.rand.IntN(4)]

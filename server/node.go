@@ -166,9 +166,11 @@ func (n *Node) openStore(ctx context.Context) error {
 	if n.sealer, err = pki.LoadSealer(n.cfg.Data); err != nil {
 		return err
 	}
+	files := storeConfig(&n.cfg, n.ID(), n.sealer)
+	files.Forked = n.forked
 	if n.term != nil {
 		n.store, n.authority.Share = n.term.Store, n.term.Share
-	} else if n.store, err = store.Open(ctx, storeConfig(&n.cfg, n.ID(), n.sealer)); err != nil {
+	} else if n.store, err = store.Open(ctx, files); err != nil {
 		return err
 	}
 	if n.releases, n.newRun, err = releases.Open(ctx, n.store, n.cfg.Version, n.started); err != nil {

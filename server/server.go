@@ -22,6 +22,8 @@ import (
 type Server struct {
 	cfg  config.Config
 	node atomic.Pointer[Node] // nil on a follower
+
+	reverted bool // the last node ended because its machine was reverted; see Node.awaitRevert
 }
 
 // role is how a Node is run. The zero role is a single node that stays one.
@@ -30,6 +32,8 @@ type role struct {
 	found func(failover.Founding) // restarts a single node as a cluster
 	// replica copies history between the members; it is nil on a single node.
 	replica *replica.Member
+	// forked makes all consumers of a single node compare their copies.
+	forked bool
 }
 
 func (r role) newCommitter(cfg failover.Config) (committer, error) {
@@ -98,7 +102,17 @@ func (s *Server) runNode(ctx context.Context, cfg config.Config, as role) (stuck
 	}
 	s.node.Store(n)
 	defer s.node.Store(nil)
-	err = n.Run(ctx)
+	running, stop := context.WithCancel(ctx)
+	reverted := make(chan bool, 1)
+	go func() {
+		reverted <- as.term == nil && n.awaitRevert(running)
+		if as.term == nil {
+			stop()
+		}
+	}()
+	err = n.Run(running)
+	stop()
+	s.reverted = <-reverted
 	return n.stuck, err
 }
 
@@ -106,10 +120,13 @@ func (s *Server) runSingle(ctx context.Context) error {
 	running, stop := context.WithCancel(ctx)
 	defer stop()
 	var founding atomic.Pointer[failover.Founding]
-	stuck, err := s.runNode(running, s.cfg, role{found: func(f failover.Founding) {
+	stuck, err := s.runNode(running, s.cfg, role{forked: s.reverted, found: func(f failover.Founding) {
 		founding.CompareAndSwap(nil, &f)
 		stop()
 	}})
+	if err == nil && s.reverted && !stuck {
+		return failover.ErrRestart
+	}
 	if err != nil || founding.Load() == nil {
 		return err
 	}
@@ -144,7 +161,7 @@ func (s *Server) runMember(ctx context.Context) error {
 	return failover.Run(ctx, failover.GroupConfig{
 		Store: files, Logger: s.cfg.Logger.Named("cluster"), Version: s.cfg.Version, Listen: s.cfg.Listen, Dial: s.cfg.Dial, Listeners: listeners,
 		Copied: []string{pki.APIFile, "rules.state", "kept", "upgrades/files"}, Lead: lead, Companion: history, Started: s.cfg.Serving, Reached: s.cfg.Reached,
-		TailEntries: s.cfg.LogTail, Refuse: (&cluster.Refuser{Options: &s.cfg}).Refuse, Answer: s.serveReset, Consulted: new(notify.Prober).Serve,
+		Compared: profilesFolder + "/[^.]*.yaml", TailEntries: s.cfg.LogTail, Refuse: (&cluster.Refuser{Options: &s.cfg}).Refuse, Answer: s.serveReset, Consulted: new(notify.Prober).Serve,
 	})
 }
 

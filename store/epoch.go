@@ -68,6 +68,9 @@ func (c *chains) add(e model.Epoch, revision, change, number uint64) {
 func (s *Store) beginEpoch() error {
 	last := s.state.chains.revision.Last().Epoch.Ordinal
 	greatest, lost := s.mirrors.Numbers(last)
+	if s.cfg.Forked {
+		lost = 1
+	}
 	open := OpenEpoch{Epoch: model.Epoch{Ordinal: last + 1, Random: s.cfg.Random()}, LeastChange: greatest + 1, LostFrom: lost}
 	tx, err := s.Begin()
 	if err != nil {

@@ -41,6 +41,8 @@ type Config struct {
 	Random func() uint64
 	// Now gives the time of the commit that starts the epoch; no time if nil.
 	Now func() model.Time
+	// Forked says that the last epoch has used change numbers twice, so that peers must compare.
+	Forked bool
 	// WatchClock makes retention count only the time that the node has run; see Store.Cutoff.
 	WatchClock bool
 	// Fault is called before each write step on node.db, and its error is treated as a disk error.

@@ -529,3 +529,30 @@ func sumOf(content []byte) Sum {
 	p, _ := o.measure(context.Background())
 	return p.Sum
 }
+
+func TestShelfKeepsTheBackupFromBeforeARollback(t *testing.T) {
+	f := newFixture(t, "berlin")
+	shelf := NewShelf(t.TempDir(), 2)
+	var files [3][]byte
+	for i := range files {
+		f.fill2(i / 2) // a commit
+		file, _ := f.make()
+		files[i], _ = os.ReadFile(file)
+	}
+	for n, at := range []int{1, 2, 0, 1, 1} { // it goes back after the second
+		i, err := shelf.Take(f.Node, Offer{int64(len(files[at])), sumOf(files[at])}, 1<<20)
+		if err == nil {
+			_, err = i.Write(files[at])
+		}
+		if err == nil {
+			_, err = i.Finish()
+		}
+		if kept, _ := shelf.Newest(f.Node); err != nil || kept.Sum != sumOf(files[at]) {
+			t.Fatalf("backup %d is not the newest: %v", n, err)
+		}
+		aside, _ := os.ReadFile(filepath.Join(shelf.dir, f.Node.String(), beforeRollback))
+		if isKept := sumOf(aside) == sumOf(files[2]); isKept != (n >= 2) {
+			t.Errorf("after backup %d, the one from before the rollback is set aside: %v", n, isKept)
+		}
+	}
+}

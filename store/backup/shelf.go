@@ -270,11 +270,26 @@ func (i *Incoming) finish() (Kept, error) {
 	if info, err := os.Stat(stored.file); err == nil {
 		stored.Came = model.TimeOf(info.ModTime())
 	}
+	if last := len(before) - 1; last >= 0 && rolledBack(&before[last].Header, &header) {
+		_ = os.Rename(before[last].file, filepath.Join(dir, beforeRollback)) // otherwise it expires like the others
+		before = before[:last]
+	}
 	for len(before) > i.shelf.keep-1 {
 		_ = os.Remove(before[0].file) // a leftover is harmless, and is removed next time
 		before = before[1:]
 	}
 	return stored, nil
+}
+
+// beforeRollback is the last backup that a node sent before it last went back to an older state. It
+// may have the only copy of later settings, so newer backups do not displace it.
+const beforeRollback = "before-rollback" + storedSuffix
+
+// rolledBack reports whether a node's next backup is known to lack revisions of the one before.
+func rolledBack(before, next *Header) bool {
+	was, is := before.Revision, next.Revision
+	otherBranch := is.Epoch != was.Epoch && is.Epoch.Ordinal <= was.Epoch.Ordinal
+	return otherBranch || is.Number < was.Number
 }
 
 // Drop deletes all backups of a node.

@@ -51,7 +51,7 @@ func surveyFindings(members []failover.MemberStatus) []doctor.Finding {
 func memberFindings(members []failover.MemberStatus) (found []doctor.Finding) {
 	for _, m := range members {
 		state := doctor.Failed
-		if m.State == failover.StateDown || m.State == failover.StateRebuilding || m.LacksOnlyPaths() {
+		if m.State == failover.StateDown || m.State == failover.StateRebuilding || m.State == failover.StateUp || m.LacksOnlyPaths() {
 			state = doctor.Warning
 		}
 		if problem, next := m.Problem(); problem != "" {

@@ -37,7 +37,7 @@ var LifeSettings = []model.Setting{
 var LifeVariables = []model.Variable{{
 	Name: VariableClone, Type: model.TypeString, Description: "The latest clone of the other node: its address, when it connected, and why it was refused.",
 }, {
-	Name: VariableRolledBack, Type: model.TypeString, Description: "When the other node last came back with an older history, and how that was handled.",
+	Name: VariableRolledBack, Type: model.TypeString, Description: "When either node last came back with an older history, and how that was handled.",
 }}
 
 var ReadmitFunction = model.Function{
@@ -214,6 +214,24 @@ func (l *Links) reportTwins(link, address, other string) {
 	l.Log.Warn("two nodes with the same ID alternate on a link", "link", link, "address", address, "other", other)
 	l.PublishValues(&c, map[string]model.Value{VariableClone: model.String(fmt.Sprintf("clone: two nodes with the ID of %s take turns, last at %s from %s and %s: stop one of them",
 		c.SettingNamed(SettingPeerName).Text(), model.TimeOf(l.Config.Now().Truncate(time.Second)), address, other))})
+}
+
+// reportRevert reports that a link's consumer has data from a state of this node that a snapshot has
+// undone. The audit log gets one row in an epoch, since any consumer can claim that.
+func (l *Links) reportRevert(ctx context.Context, link string) {
+	c, ok := l.LinkNamed(link)
+	if !ok {
+		return
+	}
+	text := fmt.Sprintf("%s connected at %s with data that this node has not sent, so this machine was reverted to a snapshot or copied while it ran; its copy is being resynchronised",
+		c.SettingNamed(SettingPeerName).Text(), model.TimeOf(l.Config.Now().Truncate(time.Second)))
+	l.PublishValues(&c, map[string]model.Value{VariableRolledBack: model.String(text)})
+	if l.Reverted.Swap(true) {
+		return
+	}
+	row := store.Audit{Who: audit.Text("node " + c.SettingNamed(SettingPeer).Text()[:12]), Operation: "revert", Path: c.Path.String(), What: audit.Text(text), Outcome: audit.OutcomeDone}
+	_, err := l.Commits.Do(ctx, store.Commit{Changes: []store.Change{row}})
+	l.Log.Warn(text, "link", link, "hint", "restart this node unless it does so by itself, so that its events are copied again", "error", err)
 }
 
 // LinkNamed returns the context of the named link.

@@ -64,6 +64,7 @@ type Links struct {
 	clones sync.Map // the *cloneRecord of each link, by its ID
 
 	Rehearsed *Rehearsals
+	Reverted  atomic.Bool // a consumer has shown that this machine was reverted to a snapshot of its memory
 
 	redeeming sync.Mutex // held while an invitation is checked and redeemed
 	pinning   sync.Mutex // held while a pinned root CA is replaced

@@ -106,6 +106,7 @@ func (l *Links) Connect(hub peering.HubConfig, hooks Hooks) {
 	hub.Meet = l.Meet
 	hub.Succeed = l.pinRotatedRoot
 	hub.Twins = l.reportTwins
+	hub.Reverted = l.reportRevert
 	hub.Permitted = l.Permitted
 	hub.Members = l.OwnAddresses
 	hub.Learned = l.storeMembers
