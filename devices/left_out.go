@@ -53,6 +53,15 @@ func joinNames(metrics []string, length int) string {
 	return strings.Join(slices.Compact(names), ",")
 }
 
+// Within widens a description until it has at most limit bytes: it drops the labels, and shortens the names.
+func (l LeftOut) Within(limit int) LeftOut {
+	metrics := slices.Collect(l.Metrics())
+	for length := 64; len(l) > max(limit, 1); length = length * 3 / 4 {
+		l = LeftOut(joinNames(metrics, length))
+	}
+	return l
+}
+
 // Metrics returns the names. One that ends in * stands for any with that prefix.
 func (l LeftOut) Metrics() iter.Seq[string] {
 	names, _, _ := strings.Cut(string(l), " ")

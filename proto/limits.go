@@ -37,7 +37,7 @@ var fieldLimits = map[string]int{
 	"link.v1.RedeemRequest.roots": 64, "link.v1.RedeemResponse.roots": 64, "link.v1.RedeemRequest.addresses": 64, "link.v1.ExportTerms.patterns": 1024,
 	"link.v1.RemovedResponse.series": 1000, "link.v1.RemovedResponse.unlisted": 1000, "link.v1.RemovedSeries.route_ids": 64, "link.v1.RemovedSeries.route_names": 64,
 	"link.v1.RemovedSeries.above":     model.MaxPathDepth,
-	"link.v1.HistoryChanges.contexts": 50_000, "link.v1.HistoryChanges.revisions": 1000,
+	"link.v1.HistoryChanges.contexts": 50_000, "link.v1.HistoryChanges.revisions": 1000, "link.v1.DeclaredUnits.spans": 17,
 	"link.v1.AggregateRequest.addresses": 1000, "link.v1.AggregateResponse.groups": 1000, "link.v1.AggregateResponse.gaps": 20_000,
 
 	"model.v1.Chain.begins": maxEpochs, "model.v1.Table.columns": model.MaxTableColumns, "model.v1.Table.rows": model.MaxTableRows, "model.v1.Row.cells": model.MaxTableColumns,

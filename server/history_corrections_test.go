@@ -2,17 +2,22 @@ package server
 
 import (
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"banyan/internal/testing/needs"
+	"banyan/internal/testing/porttest"
 	"banyan/internal/testing/waittest"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/timeseries/history/archive"
+
+	"github.com/eclipse/paho.golang/packets"
+	"github.com/eclipse/paho.golang/paho"
 )
 
 // loggerDay is when the readings of a logger begin.
@@ -165,5 +170,143 @@ func TestSumOverAHoleSaysSo(t *testing.T) {
 		waitForAmount(t, hq.Node, "sum_over_time("+day+")", end, c.sum)
 		waitForAmount(t, hq.Node, "sum(sum_over_time("+day+"))", end, c.sum)
 		waitForAmount(t, hq.Node, "avg_over_time("+day+")", end, c.mean)
+	}
+}
+
+func TestDeclaredUnitReachesTheOldPartOfACopy(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	hq, site := makeNode(t, "hq"), makeNode(t, "site")
+	createFromText(t, site.Node, "/profiles/logger", "device-profile", "source="+loggerProfile("unit: kWh"))
+	createFromText(t, site.Node, "/devices/m", "push", "profile=logger")
+	linkUp(site, hq, "site", "/site", "view")
+	old, recent := loggerDay.Add(-20*24*time.Hour), loggerDay
+	sendAmounts(t, site.Node, "/devices/m", 2000, old, recent)
+	createFromText(t, hq.Node, "/history/copy", "history-copy", "variables=amount", "every=100ms")
+	waitComplete(t, hq.Node, "/history/copy", time.Now())
+	expire := func(at time.Time) {
+		waittest.Until(t, "the sample has expired", func() bool {
+			return queryAt(t, site.Node, administrator, "amount", at.Add(time.Second)).GetEstimated()
+		})
+	}
+	copied := func(at time.Time, want string) {
+		t.Helper()
+		c, _ := hq.Tree().Lookup(model.MustPath("/site/devices/m"))
+		key := archive.KeyOf(&c, &c.Schema.Variables[c.Schema.VariableIndex("amount")])
+		waittest.Eventually(t, func() error {
+			result, err := hq.history.Archive().Read(t.Context(), key, archive.Range{From: at.UnixMilli(), Until: at.UnixMilli() + 1, Limit: 10})
+			if err != nil || len(result.Points) == 0 {
+				return fmt.Errorf("no point: %w", err)
+			}
+			p := result.Points[len(result.Points)-1]
+			got := fmt.Sprint(p.Number(key.Type))
+			if p.IsGap() {
+				_, got = p.Quality()
+			}
+			if got != want {
+				return fmt.Errorf("the copy has %s, want %s", got, want)
+			}
+			return nil
+		})
+	}
+	createFromText(t, site.Node, "/history/short", "history-policy", "retention=336h")
+	expire(old)
+
+	until := "until=" + recent.Add(time.Hour).Format(time.RFC3339)
+	createFromText(t, site.Node, "/history/was", "history-unit", "paths=/devices/m", "variables=amount", until, "unit=MWh")
+	copied(recent, "2e+06")
+	copied(old, "2e+06")
+	site.set("/history/was", "unit", model.String("Wh"))
+	copied(recent, "2")
+	copied(old, "2")
+
+	// The copy got this value converted, and the owner cannot send it again.
+	site.set("/history/short", "retention", model.Duration(time.Hour))
+	expire(recent)
+	site.set("/history/was", "unit", model.String("MWh"))
+	copied(old, "2e+06")
+	copied(recent, "other-unit")
+	createFromText(t, hq.Node, "/history/here", "history-unit", "paths=/site/**", "variables=amount", "since="+recent.Format(time.RFC3339), until, "unit=kWh")
+	copied(recent, "2")
+	hq.stop()
+	hq.start("hq")
+	copied(old, "2e+06")
+}
+
+// No reading is due at any time in such a series, so only the outage itself shows that one may be missing.
+func TestSumOfAnIrregularSeriesWarnsOfAShortOutage(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	n := makeNode(t, "site")
+	createFromText(t, n.Node, "/profiles/plain", "device-profile", "source=kind: push\npoints:\n  amount: {path: $.v}\n")
+	createFromText(t, n.Node, "/profiles/timed", "device-profile", "source="+loggerProfile("unit: kg"))
+	createFromText(t, n.Node, "/devices/plain", "push", "profile=plain")
+	createFromText(t, n.Node, "/devices/timed", "push", "profile=timed")
+	reasons := func(device string) (all []string) {
+		for _, g := range queryAt(t, n.Node, administrator, `sum_over_time(amount{path="`+device+`"}[1m])`, time.Now()).GetGaps() {
+			all = append(all, g.GetReason())
+		}
+		return all
+	}
+	send := func(amount int, sum string) {
+		time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(time.Second))) // the sender's times are whole seconds
+		for _, device := range []string{"/devices/plain", "/devices/timed"} {
+			sendAmounts(t, n.Node, device, amount, time.Now())
+			waittest.Until(t, "the sum is "+sum, func() bool {
+				return strings.HasPrefix(summaryOf(queryAt(t, n.Node, administrator, `sum_over_time(amount{path="`+device+`"}[1m])`, time.Now())), sum)
+			})
+		}
+	}
+
+	send(1, "1")
+	send(2, "3")
+	if got := append(reasons("/devices/plain"), reasons("/devices/timed")...); got != nil {
+		t.Errorf("without an outage, the gaps are %v", got)
+	}
+	n.stop()
+	time.Sleep(time.Second)
+	n.start("site")
+	send(4, "7")
+	for _, device := range []string{"/devices/plain", "/devices/timed"} {
+		if got := reasons(device); !slices.Contains(got, "node-stopped") {
+			t.Errorf("the gaps of %s are %v", device, got)
+		}
+	}
+}
+
+func TestSumOfAnIrregularSeriesWarnsOfALostConnection(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	broker, n, address := makeNode(t, "broker"), makeNode(t, "site"), porttest.Reserve(t)
+	createFromText(t, broker.Node, "/devices/broker", "mqtt-broker", "listen="+address, "anonymous_user=admin")
+	createFromText(t, n.Node, "/profiles/scale", "device-profile", "source=kind: mqtt\npoints:\n  amount: {topic: scale, type: float64}\n")
+	createFromText(t, n.Node, "/devices/scale", "mqtt", "url=mqtt://"+address, "profile=scale", "poll_interval=100ms")
+	warnings := func(amount string) []string {
+		waittest.Eventually(t, func() error {
+			conn, err := net.Dial("tcp", address)
+			if err != nil {
+				return err
+			}
+			defer conn.Close()
+			c := paho.NewClient(paho.ClientConfig{Conn: packets.NewThreadSafeConn(conn)})
+			if _, err = c.Connect(t.Context(), &paho.Connect{CleanStart: true}); err == nil {
+				_, err = c.Publish(t.Context(), &paho.Publish{Topic: "scale", Payload: []byte(amount), QoS: 1, Retain: true})
+			}
+			return err
+		})
+		waittest.Until(t, amount+" is recorded", func() bool {
+			return strings.HasPrefix(summaryOf(queryAt(t, n.Node, administrator, "amount", time.Now())), amount)
+		})
+		return queryAt(t, n.Node, administrator, "sum_over_time(amount[1m])", time.Now()).GetWarnings()
+	}
+
+	if got := warnings("1"); len(got) > 0 {
+		t.Errorf("without an outage, the warnings are %q", got)
+	}
+	broker.set("/devices/broker", "enabled", model.Bool(false))
+	n.waits("/devices/scale:state", func(v string) bool { return !strings.HasPrefix(v, "ok") })
+	broker.set("/devices/broker", "enabled", model.Bool(true))
+	if got := warnings("2"); len(got) == 0 {
+		t.Error("the sum does not warn of the outage")
 	}
 }

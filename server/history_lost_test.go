@@ -4,12 +4,17 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"banyan/access"
 	"banyan/internal/testing/needs"
 	"banyan/internal/testing/waittest"
+	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/store"
 )
@@ -118,4 +123,67 @@ func TestHistoryThatIsPutBackIsNotLost(t *testing.T) {
 	if want := []bool{false, true, true, true, false, false}; !slices.Equal(got, want) {
 		t.Errorf("history is lost after the starts %v, want %v", got, want)
 	}
+}
+
+func TestLostHistoryOfARemovedDeviceIsAGap(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	hq, site := startNode(t), makeNode(t, "site")
+	for _, path := range []string{"/devices/gone", "/devices/stays"} {
+		createFromText(t, site.Node, path, "simulator", "points=1", "poll_interval=100ms")
+	}
+	waittest.Until(t, "it is recorded", func() bool { return len(pastOf(t, site.Node, "/devices/gone", "setpoint", time.Now(), 0).Points) > 0 })
+	removeAndAwaitRecord(t, site, "/devices/gone", "/devices/gone")
+	removed := time.Now()
+	lostAt := func(n *Node, who access.Principal, selector string, until time.Time) (paths []string) {
+		for _, g := range queryAt(t, n, who, "count_over_time("+selector+"[1h])", until).GetGaps() {
+			if g.GetReason() == "lost" {
+				paths = append(paths, g.GetLabels()["path"])
+			}
+		}
+		return slices.Compact(slices.Sorted(slices.Values(paths)))
+	}
+	if got := lostAt(site.Node, administrator, "setpoint", time.Now()); got != nil {
+		t.Errorf("before the loss, %v are lost", got)
+	}
+
+	site.stop()
+	if err := os.Remove(filepath.Join(site.dir, "history.db")); err != nil {
+		t.Fatal(err)
+	}
+	site.start("site")
+	linkUp(site, &linkedNode{Node: hq.Node, t: t}, "site", "/site", "view")
+	for n, mount := range map[*Node]string{site.Node: "", hq.Node: "/site"} {
+		gone, stays := mount+"/devices/gone", mount+"/devices/stays"
+		for selector, want := range map[string][]string{
+			"setpoint": {gone, stays}, `setpoint{path="` + gone + `"}`: {gone}, `p000{path="` + gone + `/part"}`: {gone},
+			`setpoint{path="` + stays + `"}`: {stays}, `setpoint{node="oslo"}`: nil,
+		} {
+			waittest.Until(t, selector+" names what is lost", func() bool { return slices.Equal(lostAt(n, administrator, selector, time.Now()), want) })
+		}
+		if got := lostAt(n, administrator, `setpoint{path="`+gone+`"}`, removed.Add(time.Hour+time.Second)); got != nil {
+			t.Errorf("after its removal, %v is lost", got)
+		}
+		if got := lostAt(n, access.Principal{}, "setpoint", time.Now()); got != nil {
+			t.Errorf("a user without rights learns of %v", got)
+		}
+		if list, _, err := n.history.Removed(t.Context(), administrator, model.Root); err != nil || len(list) > 0 {
+			t.Errorf("the gap is listed as a series: %v, %v", list, err)
+		}
+	}
+	if _, report := hq.report(hq.token, "format=html", "type=availability", "timezone=UTC", "period="+removed.UTC().Format(time.DateOnly)); !strings.Contains(report, "removed devices was lost") {
+		t.Errorf("the report is %s", report)
+	}
+}
+
+// removeAndAwaitRecord removes a device, and waits until history has stored the record of a context of it.
+func removeAndAwaitRecord(t *testing.T, n *linkedNode, device, recorded string) {
+	t.Helper()
+	if _, err := n.execute(router.Request{Op: controller.OpRemove, Path: model.MustPath(device)}); err != nil {
+		t.Fatal(err)
+	}
+	waittest.Until(t, "the removal is stored", func() bool {
+		_, found, _ := n.store.Record(t.Context(), "history-removed", recorded)
+		return found
+	})
 }

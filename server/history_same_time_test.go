@@ -9,7 +9,9 @@ import (
 	"banyan/access"
 	"banyan/internal/doctor"
 	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
+	"banyan/server/internal/timeseries/query"
 	"banyan/store"
 )
 
@@ -111,4 +113,46 @@ func TestNewAlertStartsNoTaskAfterAnUpgrade(t *testing.T) {
 	if len(runs()) != 1 {
 		t.Errorf("the task has the runs %v", runs())
 	}
+}
+
+func TestSameTimeWarningOutlastsSamplesAndReachesCopiesAndAlerts(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	hq, site := makeNode(t, "hq"), makeNode(t, "site")
+	at := loggerDay.Add(time.Hour)
+	sendBurst(t, site.Node, at)
+	createFromText(t, site.Node, "/history/coarse", "history-policy", "paths=/devices/kept", "same_time=keep")
+	createFromText(t, site.Node, "/devices/kept", "push", "profile=logger")
+	for amount := 1; amount <= 5; amount++ {
+		sendAmounts(t, site.Node, "/devices/kept", amount, at)
+	}
+	sendAmounts(t, site.Node, "/devices/m", 7, at.Add(48*time.Hour))
+	linkUp(site, hq, "site", "/site", "view")
+	warns := func(n *Node, device string, until time.Time) bool {
+		answer := queryAt(t, n, administrator, `sum_over_time(amount{path=~".*/`+device+`"}[2h])`, until)
+		return len(answer.GetSeries()) == 1 && slices.ContainsFunc(answer.GetWarnings(), query.IsSameTime)
+	}
+	expect := func(when string, n *Node) {
+		t.Helper()
+		waittest.Until(t, when+", the sum warns", func() bool { return warns(n, "m", at.Add(time.Hour)) })
+		if warns(n, "kept", at.Add(time.Hour)) || warns(n, "m", at.Add(49*time.Hour)) {
+			t.Errorf("%s, a sum warns without cause", when)
+		}
+	}
+
+	createFromText(t, site.Node, "/alerts/much", "alert", "query=sum_over_time(amount[30d]) > 1000", "every=1s")
+	site.waits("/alerts/much:warning", func(v string) bool { return strings.Contains(v, "share a time") })
+
+	createFromText(t, hq.Node, "/history/copy", "history-copy", "variables=amount", "every=100ms")
+	waitComplete(t, hq.Node, "/history/copy", time.Now())
+	createFromText(t, site.Node, "/history/short", "history-policy", "retention=1h")
+	waittest.Until(t, "the samples have expired", func() bool {
+		return queryAt(t, site.Node, administrator, `sum_over_time(amount{path="/devices/m"}[2h])`, at.Add(time.Hour)).GetEstimated()
+	})
+	site.stop()
+	hq.stop()
+	hq.start("hq")
+	expect("from the copy", hq.Node)
+	site.start("site")
+	expect("from rollups", site.Node)
 }

@@ -127,3 +127,36 @@ func TestAReceiverRemembersWhatItRejectedBeforeARestart(t *testing.T) {
 		t.Error("the warning should last for stale_after")
 	}
 }
+
+func TestSeriesBeyondMaxSeriesAreWarnedOfAfterTheirDeviceIsRemoved(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
+	address, _ := exposing(t, "a 1\nb{i=\"1\"} 1\nb{i=\"2\"} 1\n")
+	before := time.Now().Add(-time.Millisecond)
+	createFromText(t, berlin.Node, "/devices/app", "prometheus", address, "max_series=2", "poll_interval=100ms", "timeout=1m")
+	awaitResults(t, berlin.Node, `sum(a) + sum(b)`, `{} 2`)
+	waittest.Until(t, "the warning", func() bool { return warnsOfLeftOut(t, berlin.Node, administrator, `sum(b)`) })
+	during := time.Now()
+	time.Sleep(2 * time.Millisecond)
+	removeAndAwaitRecord(t, berlin, "/devices/app", "/devices/app/scrape.target/left.out")
+	after := time.Now().Add(time.Millisecond)
+	berlin.stop()
+	berlin.start("berlin")
+	linkUp(berlin, hq, "berlin", "/berlin", "view")
+
+	for name, n := range map[string]*Node{"hq": hq.Node, "berlin": berlin.Node} {
+		waittest.Until(t, name+" warns", func() bool { return warnsOfLeftOutAt(t, n, administrator, `sum(b)`, during) })
+		for _, other := range []struct {
+			text string
+			at   time.Time
+		}{{`sum(b)`, before}, {`sum(b)`, after}, {`a`, during}, {`b{job="other"}`, during}, {`b{node="oslo"}`, during}} {
+			if warnsOfLeftOutAt(t, n, administrator, other.text, other.at) {
+				t.Errorf("%s warns of %s after %v", name, other.text, other.at.Sub(before))
+			}
+		}
+		if warnsOfLeftOutAt(t, n, access.Principal{}, `sum(b)`, during) {
+			t.Errorf("%s tells a user without rights of the target", name)
+		}
+	}
+}

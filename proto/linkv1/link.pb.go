@@ -8865,7 +8865,9 @@ type HistoryRevision struct {
 	Until   int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"` // exclusive
 	Deleted bool                   `protobuf:"varint,5,opt,name=deleted,proto3" json:"deleted,omitempty"`
 	// Samples of the range were replaced. deleted is set too, so that 0.3.0 drops them before it reads again.
-	Corrected     bool `protobuf:"varint,6,opt,name=corrected,proto3" json:"corrected,omitempty"`
+	Corrected bool `protobuf:"varint,6,opt,name=corrected,proto3" json:"corrected,omitempty"`
+	// Set if the declared units of the series have changed. The owner cannot send the samples before from again.
+	Units         *DeclaredUnits `protobuf:"bytes,7,opt,name=units,proto3" json:"units,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8940,6 +8942,133 @@ func (x *HistoryRevision) GetCorrected() bool {
 		return x.Corrected
 	}
 	return false
+}
+
+func (x *HistoryRevision) GetUnits() *DeclaredUnits {
+	if x != nil {
+		return x.Units
+	}
+	return nil
+}
+
+type DeclaredUnits struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Spans         []*DeclaredUnit        `protobuf:"bytes,1,rep,name=spans,proto3" json:"spans,omitempty"`            // what the present declarations change
+	Redeclared    bool                   `protobuf:"varint,2,opt,name=redeclared,proto3" json:"redeclared,omitempty"` // the series has had other declarations before
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeclaredUnits) Reset() {
+	*x = DeclaredUnits{}
+	mi := &file_banyan_link_v1_link_proto_msgTypes[104]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeclaredUnits) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeclaredUnits) ProtoMessage() {}
+
+func (x *DeclaredUnits) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_link_v1_link_proto_msgTypes[104]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeclaredUnits.ProtoReflect.Descriptor instead.
+func (*DeclaredUnits) Descriptor() ([]byte, []int) {
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{104}
+}
+
+func (x *DeclaredUnits) GetSpans() []*DeclaredUnit {
+	if x != nil {
+		return x.Spans
+	}
+	return nil
+}
+
+func (x *DeclaredUnits) GetRedeclared() bool {
+	if x != nil {
+		return x.Redeclared
+	}
+	return false
+}
+
+type DeclaredUnit struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	From          int64                  `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
+	Until         int64                  `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`                            // exclusive
+	RecordedAs    string                 `protobuf:"bytes,3,opt,name=recorded_as,json=recordedAs,proto3" json:"recorded_as,omitempty"` // the unit that applies without a declaration
+	Unit          string                 `protobuf:"bytes,4,opt,name=unit,proto3" json:"unit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeclaredUnit) Reset() {
+	*x = DeclaredUnit{}
+	mi := &file_banyan_link_v1_link_proto_msgTypes[105]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeclaredUnit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeclaredUnit) ProtoMessage() {}
+
+func (x *DeclaredUnit) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_link_v1_link_proto_msgTypes[105]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeclaredUnit.ProtoReflect.Descriptor instead.
+func (*DeclaredUnit) Descriptor() ([]byte, []int) {
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{105}
+}
+
+func (x *DeclaredUnit) GetFrom() int64 {
+	if x != nil {
+		return x.From
+	}
+	return 0
+}
+
+func (x *DeclaredUnit) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
+func (x *DeclaredUnit) GetRecordedAs() string {
+	if x != nil {
+		return x.RecordedAs
+	}
+	return ""
+}
+
+func (x *DeclaredUnit) GetUnit() string {
+	if x != nil {
+		return x.Unit
+	}
+	return ""
 }
 
 var File_banyan_link_v1_link_proto protoreflect.FileDescriptor
@@ -9632,14 +9761,26 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\rHistoryChange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x16\n" +
 	"\x06schema\x18\x02 \x01(\x06R\x06schema\x12\x1c\n" +
-	"\tvariables\x18\x03 \x01(\fR\tvariables\"\xa5\x01\n" +
+	"\tvariables\x18\x03 \x01(\fR\tvariables\"\xda\x01\n" +
 	"\x0fHistoryRevision\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x03R\x06number\x12\x12\n" +
 	"\x04from\x18\x03 \x01(\x03R\x04from\x12\x14\n" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x18\n" +
 	"\adeleted\x18\x05 \x01(\bR\adeleted\x12\x1c\n" +
-	"\tcorrected\x18\x06 \x01(\bR\tcorrected*F\n" +
+	"\tcorrected\x18\x06 \x01(\bR\tcorrected\x123\n" +
+	"\x05units\x18\a \x01(\v2\x1d.banyan.link.v1.DeclaredUnitsR\x05units\"c\n" +
+	"\rDeclaredUnits\x122\n" +
+	"\x05spans\x18\x01 \x03(\v2\x1c.banyan.link.v1.DeclaredUnitR\x05spans\x12\x1e\n" +
+	"\n" +
+	"redeclared\x18\x02 \x01(\bR\n" +
+	"redeclared\"m\n" +
+	"\fDeclaredUnit\x12\x12\n" +
+	"\x04from\x18\x01 \x01(\x03R\x04from\x12\x14\n" +
+	"\x05until\x18\x02 \x01(\x03R\x05until\x12\x1f\n" +
+	"\vrecorded_as\x18\x03 \x01(\tR\n" +
+	"recordedAs\x12\x12\n" +
+	"\x04unit\x18\x04 \x01(\tR\x04unit*F\n" +
 	"\x06Resume\x12\x16\n" +
 	"\x12RESUME_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fRESUME_DELTA\x10\x01\x12\x12\n" +
@@ -9704,7 +9845,7 @@ func file_banyan_link_v1_link_proto_rawDescGZIP() []byte {
 }
 
 var file_banyan_link_v1_link_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_banyan_link_v1_link_proto_msgTypes = make([]protoimpl.MessageInfo, 105)
+var file_banyan_link_v1_link_proto_msgTypes = make([]protoimpl.MessageInfo, 107)
 var file_banyan_link_v1_link_proto_goTypes = []any{
 	(Resume)(0),                   // 0: banyan.link.v1.Resume
 	(LaneKind)(0),                 // 1: banyan.link.v1.LaneKind
@@ -9816,18 +9957,20 @@ var file_banyan_link_v1_link_proto_goTypes = []any{
 	(*HistoryChanges)(nil),        // 107: banyan.link.v1.HistoryChanges
 	(*HistoryChange)(nil),         // 108: banyan.link.v1.HistoryChange
 	(*HistoryRevision)(nil),       // 109: banyan.link.v1.HistoryRevision
-	nil,                           // 110: banyan.link.v1.AggregateResponse.SameTimesEntry
-	(*modelv1.Epoch)(nil),         // 111: banyan.model.v1.Epoch
-	(*modelv1.Chain)(nil),         // 112: banyan.model.v1.Chain
-	(*modelv1.Error)(nil),         // 113: banyan.model.v1.Error
-	(*modelv1.Value)(nil),         // 114: banyan.model.v1.Value
-	(*modelv1.Samples)(nil),       // 115: banyan.model.v1.Samples
-	(*modelv1.Position)(nil),      // 116: banyan.model.v1.Position
-	(*modelv1.ContextId)(nil),     // 117: banyan.model.v1.ContextId
-	(*modelv1.Argument)(nil),      // 118: banyan.model.v1.Argument
-	(*modelv1.Location)(nil),      // 119: banyan.model.v1.Location
-	(*modelv1.CommandReport)(nil), // 120: banyan.model.v1.CommandReport
-	(modelv1.Right)(0),            // 121: banyan.model.v1.Right
+	(*DeclaredUnits)(nil),         // 110: banyan.link.v1.DeclaredUnits
+	(*DeclaredUnit)(nil),          // 111: banyan.link.v1.DeclaredUnit
+	nil,                           // 112: banyan.link.v1.AggregateResponse.SameTimesEntry
+	(*modelv1.Epoch)(nil),         // 113: banyan.model.v1.Epoch
+	(*modelv1.Chain)(nil),         // 114: banyan.model.v1.Chain
+	(*modelv1.Error)(nil),         // 115: banyan.model.v1.Error
+	(*modelv1.Value)(nil),         // 116: banyan.model.v1.Value
+	(*modelv1.Samples)(nil),       // 117: banyan.model.v1.Samples
+	(*modelv1.Position)(nil),      // 118: banyan.model.v1.Position
+	(*modelv1.ContextId)(nil),     // 119: banyan.model.v1.ContextId
+	(*modelv1.Argument)(nil),      // 120: banyan.model.v1.Argument
+	(*modelv1.Location)(nil),      // 121: banyan.model.v1.Location
+	(*modelv1.CommandReport)(nil), // 122: banyan.model.v1.CommandReport
+	(modelv1.Right)(0),            // 123: banyan.model.v1.Right
 }
 var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	10,  // 0: banyan.link.v1.ConsumerFrame.hello:type_name -> banyan.link.v1.Hello
@@ -9849,11 +9992,11 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	18,  // 16: banyan.link.v1.ProviderFrame.freshness:type_name -> banyan.link.v1.Freshness
 	28,  // 17: banyan.link.v1.Bindings.origins:type_name -> banyan.link.v1.Origin
 	9,   // 18: banyan.link.v1.Bindings.paths:type_name -> banyan.link.v1.BindingPath
-	111, // 19: banyan.link.v1.Hello.epoch:type_name -> banyan.model.v1.Epoch
-	112, // 20: banyan.link.v1.Hello.chain:type_name -> banyan.model.v1.Chain
+	113, // 19: banyan.link.v1.Hello.epoch:type_name -> banyan.model.v1.Epoch
+	114, // 20: banyan.link.v1.Hello.chain:type_name -> banyan.model.v1.Chain
 	15,  // 21: banyan.link.v1.Hello.interest:type_name -> banyan.link.v1.Interest
-	111, // 22: banyan.link.v1.Welcome.epoch:type_name -> banyan.model.v1.Epoch
-	112, // 23: banyan.link.v1.Welcome.chain:type_name -> banyan.model.v1.Chain
+	113, // 22: banyan.link.v1.Welcome.epoch:type_name -> banyan.model.v1.Epoch
+	114, // 23: banyan.link.v1.Welcome.chain:type_name -> banyan.model.v1.Chain
 	0,   // 24: banyan.link.v1.Welcome.resume:type_name -> banyan.link.v1.Resume
 	28,  // 25: banyan.link.v1.Known.origins:type_name -> banyan.link.v1.Origin
 	13,  // 26: banyan.link.v1.Known.contexts:type_name -> banyan.link.v1.KnownContext
@@ -9863,19 +10006,19 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	29,  // 30: banyan.link.v1.HopFreshness.to:type_name -> banyan.link.v1.Hop
 	20,  // 31: banyan.link.v1.HopFreshness.lanes:type_name -> banyan.link.v1.LaneLag
 	1,   // 32: banyan.link.v1.LaneLag.kind:type_name -> banyan.link.v1.LaneKind
-	113, // 33: banyan.link.v1.Farewell.error:type_name -> banyan.model.v1.Error
+	115, // 33: banyan.link.v1.Farewell.error:type_name -> banyan.model.v1.Error
 	26,  // 34: banyan.link.v1.Beat.lanes:type_name -> banyan.link.v1.Lane
 	25,  // 35: banyan.link.v1.Beat.mute:type_name -> banyan.link.v1.MuteNode
 	1,   // 36: banyan.link.v1.Lane.kind:type_name -> banyan.link.v1.LaneKind
-	111, // 37: banyan.link.v1.Origin.epoch:type_name -> banyan.model.v1.Epoch
+	113, // 37: banyan.link.v1.Origin.epoch:type_name -> banyan.model.v1.Epoch
 	29,  // 38: banyan.link.v1.Route.hops:type_name -> banyan.link.v1.Hop
 	28,  // 39: banyan.link.v1.Delta.origins:type_name -> banyan.link.v1.Origin
 	30,  // 40: banyan.link.v1.Delta.routes:type_name -> banyan.link.v1.Route
 	32,  // 41: banyan.link.v1.Delta.definitions:type_name -> banyan.link.v1.Definition
 	34,  // 42: banyan.link.v1.Delta.removals:type_name -> banyan.link.v1.Removal
 	33,  // 43: banyan.link.v1.Definition.settings:type_name -> banyan.link.v1.SettingValue
-	114, // 44: banyan.link.v1.SettingValue.value:type_name -> banyan.model.v1.Value
-	115, // 45: banyan.link.v1.LiveSamples.samples:type_name -> banyan.model.v1.Samples
+	116, // 44: banyan.link.v1.SettingValue.value:type_name -> banyan.model.v1.Value
+	117, // 45: banyan.link.v1.LiveSamples.samples:type_name -> banyan.model.v1.Samples
 	37,  // 46: banyan.link.v1.Overlays.stale:type_name -> banyan.link.v1.Stale
 	42,  // 47: banyan.link.v1.ExecuteRequest.principal:type_name -> banyan.link.v1.Principal
 	43,  // 48: banyan.link.v1.ExecuteRequest.set:type_name -> banyan.link.v1.SetOperation
@@ -9884,16 +10027,16 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	46,  // 51: banyan.link.v1.ExecuteRequest.remove:type_name -> banyan.link.v1.RemoveOperation
 	47,  // 52: banyan.link.v1.ExecuteRequest.apply:type_name -> banyan.link.v1.ApplyOperation
 	38,  // 53: banyan.link.v1.ExecuteRequest.restricted:type_name -> banyan.link.v1.ExecuteRequest
-	116, // 54: banyan.link.v1.ExecuteRequest.owner:type_name -> banyan.model.v1.Position
-	117, // 55: banyan.link.v1.ExecuteRequest.target:type_name -> banyan.model.v1.ContextId
+	118, // 54: banyan.link.v1.ExecuteRequest.owner:type_name -> banyan.model.v1.Position
+	119, // 55: banyan.link.v1.ExecuteRequest.target:type_name -> banyan.model.v1.ContextId
 	39,  // 56: banyan.link.v1.AuthorsRequest.updates:type_name -> banyan.link.v1.Restriction
 	39,  // 57: banyan.link.v1.AuthorsResponse.stored:type_name -> banyan.link.v1.Restriction
 	39,  // 58: banyan.link.v1.Principal.restriction:type_name -> banyan.link.v1.Restriction
-	114, // 59: banyan.link.v1.SetOperation.value:type_name -> banyan.model.v1.Value
-	116, // 60: banyan.link.v1.SetOperation.expected:type_name -> banyan.model.v1.Position
-	118, // 61: banyan.link.v1.CallOperation.arguments:type_name -> banyan.model.v1.Argument
-	118, // 62: banyan.link.v1.CreateOperation.settings:type_name -> banyan.model.v1.Argument
-	116, // 63: banyan.link.v1.RemoveOperation.expected:type_name -> banyan.model.v1.Position
+	116, // 59: banyan.link.v1.SetOperation.value:type_name -> banyan.model.v1.Value
+	118, // 60: banyan.link.v1.SetOperation.expected:type_name -> banyan.model.v1.Position
+	120, // 61: banyan.link.v1.CallOperation.arguments:type_name -> banyan.model.v1.Argument
+	120, // 62: banyan.link.v1.CreateOperation.settings:type_name -> banyan.model.v1.Argument
+	118, // 63: banyan.link.v1.RemoveOperation.expected:type_name -> banyan.model.v1.Position
 	48,  // 64: banyan.link.v1.ApplyOperation.edits:type_name -> banyan.link.v1.Edit
 	45,  // 65: banyan.link.v1.Edit.create:type_name -> banyan.link.v1.CreateOperation
 	52,  // 66: banyan.link.v1.Edit.change:type_name -> banyan.link.v1.ChangeOperation
@@ -9905,45 +10048,45 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	52,  // 72: banyan.link.v1.TagOperation.change:type_name -> banyan.link.v1.ChangeOperation
 	50,  // 73: banyan.link.v1.TagOperation.locate:type_name -> banyan.link.v1.LocateOperation
 	52,  // 74: banyan.link.v1.LocateOperation.change:type_name -> banyan.link.v1.ChangeOperation
-	119, // 75: banyan.link.v1.LocateOperation.location:type_name -> banyan.model.v1.Location
-	116, // 76: banyan.link.v1.MoveOperation.expected:type_name -> banyan.model.v1.Position
-	118, // 77: banyan.link.v1.ChangeOperation.settings:type_name -> banyan.model.v1.Argument
-	116, // 78: banyan.link.v1.ChangeOperation.expected:type_name -> banyan.model.v1.Position
-	113, // 79: banyan.link.v1.ExecuteResponse.error:type_name -> banyan.model.v1.Error
-	116, // 80: banyan.link.v1.ExecuteResponse.revision:type_name -> banyan.model.v1.Position
-	118, // 81: banyan.link.v1.ExecuteResponse.results:type_name -> banyan.model.v1.Argument
+	121, // 75: banyan.link.v1.LocateOperation.location:type_name -> banyan.model.v1.Location
+	118, // 76: banyan.link.v1.MoveOperation.expected:type_name -> banyan.model.v1.Position
+	120, // 77: banyan.link.v1.ChangeOperation.settings:type_name -> banyan.model.v1.Argument
+	118, // 78: banyan.link.v1.ChangeOperation.expected:type_name -> banyan.model.v1.Position
+	115, // 79: banyan.link.v1.ExecuteResponse.error:type_name -> banyan.model.v1.Error
+	118, // 80: banyan.link.v1.ExecuteResponse.revision:type_name -> banyan.model.v1.Position
+	120, // 81: banyan.link.v1.ExecuteResponse.results:type_name -> banyan.model.v1.Argument
 	2,   // 82: banyan.link.v1.ExecuteResponse.fate:type_name -> banyan.link.v1.Fate
-	116, // 83: banyan.link.v1.ExecuteResponse.owner:type_name -> banyan.model.v1.Position
-	117, // 84: banyan.link.v1.ExecuteResponse.created:type_name -> banyan.model.v1.ContextId
-	120, // 85: banyan.link.v1.ExecuteResponse.command:type_name -> banyan.model.v1.CommandReport
+	118, // 83: banyan.link.v1.ExecuteResponse.owner:type_name -> banyan.model.v1.Position
+	119, // 84: banyan.link.v1.ExecuteResponse.created:type_name -> banyan.model.v1.ContextId
+	122, // 85: banyan.link.v1.ExecuteResponse.command:type_name -> banyan.model.v1.CommandReport
 	55,  // 86: banyan.link.v1.RedeemRequest.terms:type_name -> banyan.link.v1.ExportTerms
-	121, // 87: banyan.link.v1.ExportTerms.right:type_name -> banyan.model.v1.Right
-	113, // 88: banyan.link.v1.RedeemResponse.error:type_name -> banyan.model.v1.Error
+	123, // 87: banyan.link.v1.ExportTerms.right:type_name -> banyan.model.v1.Right
+	115, // 88: banyan.link.v1.RedeemResponse.error:type_name -> banyan.model.v1.Error
 	55,  // 89: banyan.link.v1.RedeemResponse.terms:type_name -> banyan.link.v1.ExportTerms
-	113, // 90: banyan.link.v1.MeetRequest.refused:type_name -> banyan.model.v1.Error
-	112, // 91: banyan.link.v1.MeetRequest.chain:type_name -> banyan.model.v1.Chain
-	113, // 92: banyan.link.v1.MeetResponse.error:type_name -> banyan.model.v1.Error
-	112, // 93: banyan.link.v1.MeetResponse.chain:type_name -> banyan.model.v1.Chain
+	115, // 90: banyan.link.v1.MeetRequest.refused:type_name -> banyan.model.v1.Error
+	114, // 91: banyan.link.v1.MeetRequest.chain:type_name -> banyan.model.v1.Chain
+	115, // 92: banyan.link.v1.MeetResponse.error:type_name -> banyan.model.v1.Error
+	114, // 93: banyan.link.v1.MeetResponse.chain:type_name -> banyan.model.v1.Chain
 	60,  // 94: banyan.link.v1.KeepRequest.keeping:type_name -> banyan.link.v1.Keeping
 	61,  // 95: banyan.link.v1.KeepRequest.answer:type_name -> banyan.link.v1.KeepAnswer
-	113, // 96: banyan.link.v1.KeepAnswer.refused:type_name -> banyan.model.v1.Error
+	115, // 96: banyan.link.v1.KeepAnswer.refused:type_name -> banyan.model.v1.Error
 	63,  // 97: banyan.link.v1.KeepResponse.offer:type_name -> banyan.link.v1.KeepOffer
 	63,  // 98: banyan.link.v1.RecoverResponse.backup:type_name -> banyan.link.v1.KeepOffer
-	113, // 99: banyan.link.v1.RecoverResponse.error:type_name -> banyan.model.v1.Error
+	115, // 99: banyan.link.v1.RecoverResponse.error:type_name -> banyan.model.v1.Error
 	42,  // 100: banyan.link.v1.ExplainRequest.principal:type_name -> banyan.link.v1.Principal
-	121, // 101: banyan.link.v1.ExplainRequest.right:type_name -> banyan.model.v1.Right
-	113, // 102: banyan.link.v1.ExplainResponse.error:type_name -> banyan.model.v1.Error
+	123, // 101: banyan.link.v1.ExplainRequest.right:type_name -> banyan.model.v1.Right
+	115, // 102: banyan.link.v1.ExplainResponse.error:type_name -> banyan.model.v1.Error
 	68,  // 103: banyan.link.v1.ExplainResponse.hops:type_name -> banyan.link.v1.ExplainedHop
-	121, // 104: banyan.link.v1.ExplainedHop.has:type_name -> banyan.model.v1.Right
-	121, // 105: banyan.link.v1.ExplainedHop.need:type_name -> banyan.model.v1.Right
+	123, // 104: banyan.link.v1.ExplainedHop.has:type_name -> banyan.model.v1.Right
+	123, // 105: banyan.link.v1.ExplainedHop.need:type_name -> banyan.model.v1.Right
 	70,  // 106: banyan.link.v1.InspectRequest.consumer:type_name -> banyan.link.v1.InspectResponse
 	72,  // 107: banyan.link.v1.InspectResponse.exports:type_name -> banyan.link.v1.InspectedExport
 	71,  // 108: banyan.link.v1.InspectResponse.learned:type_name -> banyan.link.v1.LearnedAddresses
-	121, // 109: banyan.link.v1.InspectedExport.right:type_name -> banyan.model.v1.Right
-	111, // 110: banyan.link.v1.OfferEventsRequest.epoch:type_name -> banyan.model.v1.Epoch
+	123, // 109: banyan.link.v1.InspectedExport.right:type_name -> banyan.model.v1.Right
+	113, // 110: banyan.link.v1.OfferEventsRequest.epoch:type_name -> banyan.model.v1.Epoch
 	74,  // 111: banyan.link.v1.OfferEventsRequest.logs:type_name -> banyan.link.v1.LogWish
 	3,   // 112: banyan.link.v1.LogWish.log:type_name -> banyan.link.v1.EventLog
-	111, // 113: banyan.link.v1.OfferEventsResponse.epoch:type_name -> banyan.model.v1.Epoch
+	113, // 113: banyan.link.v1.OfferEventsResponse.epoch:type_name -> banyan.model.v1.Epoch
 	76,  // 114: banyan.link.v1.OfferEventsResponse.logs:type_name -> banyan.link.v1.LogOffer
 	3,   // 115: banyan.link.v1.LogOffer.log:type_name -> banyan.link.v1.EventLog
 	77,  // 116: banyan.link.v1.LogOffer.ranges:type_name -> banyan.link.v1.EventRange
@@ -9951,11 +10094,11 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	77,  // 118: banyan.link.v1.FetchEventsRequest.ranges:type_name -> banyan.link.v1.EventRange
 	3,   // 119: banyan.link.v1.FetchEventsRequest.log:type_name -> banyan.link.v1.EventLog
 	80,  // 120: banyan.link.v1.FetchEventsResponse.pieces:type_name -> banyan.link.v1.EventPiece
-	117, // 121: banyan.link.v1.FetchEventsResponse.contexts:type_name -> banyan.model.v1.ContextId
+	119, // 121: banyan.link.v1.FetchEventsResponse.contexts:type_name -> banyan.model.v1.ContextId
 	77,  // 122: banyan.link.v1.EventPiece.range:type_name -> banyan.link.v1.EventRange
 	81,  // 123: banyan.link.v1.EventPiece.events:type_name -> banyan.link.v1.CopiedEvent
 	82,  // 124: banyan.link.v1.CopiedEvent.fields:type_name -> banyan.link.v1.CopiedField
-	114, // 125: banyan.link.v1.CopiedField.value:type_name -> banyan.model.v1.Value
+	116, // 125: banyan.link.v1.CopiedField.value:type_name -> banyan.model.v1.Value
 	42,  // 126: banyan.link.v1.SearchRequest.principal:type_name -> banyan.link.v1.Principal
 	3,   // 127: banyan.link.v1.SearchRequest.log:type_name -> banyan.link.v1.EventLog
 	84,  // 128: banyan.link.v1.SearchRequest.after:type_name -> banyan.link.v1.EventPlace
@@ -9964,10 +10107,10 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	84,  // 131: banyan.link.v1.SearchResponse.through:type_name -> banyan.link.v1.EventPlace
 	87,  // 132: banyan.link.v1.SearchResponse.nodes:type_name -> banyan.link.v1.SearchedNode
 	86,  // 133: banyan.link.v1.SearchResponse.gaps:type_name -> banyan.link.v1.EventGap
-	117, // 134: banyan.link.v1.EventGap.device:type_name -> banyan.model.v1.ContextId
+	119, // 134: banyan.link.v1.EventGap.device:type_name -> banyan.model.v1.ContextId
 	4,   // 135: banyan.link.v1.SearchedNode.outcome:type_name -> banyan.link.v1.SearchOutcome
 	83,  // 136: banyan.link.v1.CountRequest.search:type_name -> banyan.link.v1.SearchRequest
-	117, // 137: banyan.link.v1.CountResponse.contexts:type_name -> banyan.model.v1.ContextId
+	119, // 137: banyan.link.v1.CountResponse.contexts:type_name -> banyan.model.v1.ContextId
 	90,  // 138: banyan.link.v1.CountResponse.sources:type_name -> banyan.link.v1.CountedSource
 	87,  // 139: banyan.link.v1.CountResponse.nodes:type_name -> banyan.link.v1.SearchedNode
 	86,  // 140: banyan.link.v1.CountResponse.gaps:type_name -> banyan.link.v1.EventGap
@@ -9989,46 +10132,48 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	101, // 156: banyan.link.v1.RemovedSeries.above:type_name -> banyan.link.v1.RemovedAncestor
 	104, // 157: banyan.link.v1.AggregateResponse.groups:type_name -> banyan.link.v1.AggregateGroup
 	105, // 158: banyan.link.v1.AggregateResponse.gaps:type_name -> banyan.link.v1.AggregateGap
-	110, // 159: banyan.link.v1.AggregateResponse.same_times:type_name -> banyan.link.v1.AggregateResponse.SameTimesEntry
+	112, // 159: banyan.link.v1.AggregateResponse.same_times:type_name -> banyan.link.v1.AggregateResponse.SameTimesEntry
 	108, // 160: banyan.link.v1.HistoryChanges.contexts:type_name -> banyan.link.v1.HistoryChange
 	109, // 161: banyan.link.v1.HistoryChanges.revisions:type_name -> banyan.link.v1.HistoryRevision
-	6,   // 162: banyan.link.v1.LinkService.Follow:input_type -> banyan.link.v1.ConsumerFrame
-	6,   // 163: banyan.link.v1.LinkService.Bulk:input_type -> banyan.link.v1.ConsumerFrame
-	38,  // 164: banyan.link.v1.LinkService.Execute:input_type -> banyan.link.v1.ExecuteRequest
-	38,  // 165: banyan.link.v1.LinkService.Look:input_type -> banyan.link.v1.ExecuteRequest
-	57,  // 166: banyan.link.v1.LinkService.Meet:input_type -> banyan.link.v1.MeetRequest
-	66,  // 167: banyan.link.v1.LinkService.Explain:input_type -> banyan.link.v1.ExplainRequest
-	69,  // 168: banyan.link.v1.LinkService.Inspect:input_type -> banyan.link.v1.InspectRequest
-	73,  // 169: banyan.link.v1.LinkService.OfferEvents:input_type -> banyan.link.v1.OfferEventsRequest
-	78,  // 170: banyan.link.v1.LinkService.FetchEvents:input_type -> banyan.link.v1.FetchEventsRequest
-	83,  // 171: banyan.link.v1.LinkService.Search:input_type -> banyan.link.v1.SearchRequest
-	88,  // 172: banyan.link.v1.LinkService.Count:input_type -> banyan.link.v1.CountRequest
-	91,  // 173: banyan.link.v1.LinkService.History:input_type -> banyan.link.v1.HistoryRequest
-	40,  // 174: banyan.link.v1.LinkService.Authors:input_type -> banyan.link.v1.AuthorsRequest
-	59,  // 175: banyan.link.v1.LinkService.Keep:input_type -> banyan.link.v1.KeepRequest
-	54,  // 176: banyan.link.v1.JoinService.Redeem:input_type -> banyan.link.v1.RedeemRequest
-	64,  // 177: banyan.link.v1.JoinService.Recover:input_type -> banyan.link.v1.RecoverRequest
-	7,   // 178: banyan.link.v1.LinkService.Follow:output_type -> banyan.link.v1.ProviderFrame
-	7,   // 179: banyan.link.v1.LinkService.Bulk:output_type -> banyan.link.v1.ProviderFrame
-	53,  // 180: banyan.link.v1.LinkService.Execute:output_type -> banyan.link.v1.ExecuteResponse
-	53,  // 181: banyan.link.v1.LinkService.Look:output_type -> banyan.link.v1.ExecuteResponse
-	58,  // 182: banyan.link.v1.LinkService.Meet:output_type -> banyan.link.v1.MeetResponse
-	67,  // 183: banyan.link.v1.LinkService.Explain:output_type -> banyan.link.v1.ExplainResponse
-	70,  // 184: banyan.link.v1.LinkService.Inspect:output_type -> banyan.link.v1.InspectResponse
-	75,  // 185: banyan.link.v1.LinkService.OfferEvents:output_type -> banyan.link.v1.OfferEventsResponse
-	79,  // 186: banyan.link.v1.LinkService.FetchEvents:output_type -> banyan.link.v1.FetchEventsResponse
-	85,  // 187: banyan.link.v1.LinkService.Search:output_type -> banyan.link.v1.SearchResponse
-	89,  // 188: banyan.link.v1.LinkService.Count:output_type -> banyan.link.v1.CountResponse
-	93,  // 189: banyan.link.v1.LinkService.History:output_type -> banyan.link.v1.HistoryResponse
-	41,  // 190: banyan.link.v1.LinkService.Authors:output_type -> banyan.link.v1.AuthorsResponse
-	62,  // 191: banyan.link.v1.LinkService.Keep:output_type -> banyan.link.v1.KeepResponse
-	56,  // 192: banyan.link.v1.JoinService.Redeem:output_type -> banyan.link.v1.RedeemResponse
-	65,  // 193: banyan.link.v1.JoinService.Recover:output_type -> banyan.link.v1.RecoverResponse
-	178, // [178:194] is the sub-list for method output_type
-	162, // [162:178] is the sub-list for method input_type
-	162, // [162:162] is the sub-list for extension type_name
-	162, // [162:162] is the sub-list for extension extendee
-	0,   // [0:162] is the sub-list for field type_name
+	110, // 162: banyan.link.v1.HistoryRevision.units:type_name -> banyan.link.v1.DeclaredUnits
+	111, // 163: banyan.link.v1.DeclaredUnits.spans:type_name -> banyan.link.v1.DeclaredUnit
+	6,   // 164: banyan.link.v1.LinkService.Follow:input_type -> banyan.link.v1.ConsumerFrame
+	6,   // 165: banyan.link.v1.LinkService.Bulk:input_type -> banyan.link.v1.ConsumerFrame
+	38,  // 166: banyan.link.v1.LinkService.Execute:input_type -> banyan.link.v1.ExecuteRequest
+	38,  // 167: banyan.link.v1.LinkService.Look:input_type -> banyan.link.v1.ExecuteRequest
+	57,  // 168: banyan.link.v1.LinkService.Meet:input_type -> banyan.link.v1.MeetRequest
+	66,  // 169: banyan.link.v1.LinkService.Explain:input_type -> banyan.link.v1.ExplainRequest
+	69,  // 170: banyan.link.v1.LinkService.Inspect:input_type -> banyan.link.v1.InspectRequest
+	73,  // 171: banyan.link.v1.LinkService.OfferEvents:input_type -> banyan.link.v1.OfferEventsRequest
+	78,  // 172: banyan.link.v1.LinkService.FetchEvents:input_type -> banyan.link.v1.FetchEventsRequest
+	83,  // 173: banyan.link.v1.LinkService.Search:input_type -> banyan.link.v1.SearchRequest
+	88,  // 174: banyan.link.v1.LinkService.Count:input_type -> banyan.link.v1.CountRequest
+	91,  // 175: banyan.link.v1.LinkService.History:input_type -> banyan.link.v1.HistoryRequest
+	40,  // 176: banyan.link.v1.LinkService.Authors:input_type -> banyan.link.v1.AuthorsRequest
+	59,  // 177: banyan.link.v1.LinkService.Keep:input_type -> banyan.link.v1.KeepRequest
+	54,  // 178: banyan.link.v1.JoinService.Redeem:input_type -> banyan.link.v1.RedeemRequest
+	64,  // 179: banyan.link.v1.JoinService.Recover:input_type -> banyan.link.v1.RecoverRequest
+	7,   // 180: banyan.link.v1.LinkService.Follow:output_type -> banyan.link.v1.ProviderFrame
+	7,   // 181: banyan.link.v1.LinkService.Bulk:output_type -> banyan.link.v1.ProviderFrame
+	53,  // 182: banyan.link.v1.LinkService.Execute:output_type -> banyan.link.v1.ExecuteResponse
+	53,  // 183: banyan.link.v1.LinkService.Look:output_type -> banyan.link.v1.ExecuteResponse
+	58,  // 184: banyan.link.v1.LinkService.Meet:output_type -> banyan.link.v1.MeetResponse
+	67,  // 185: banyan.link.v1.LinkService.Explain:output_type -> banyan.link.v1.ExplainResponse
+	70,  // 186: banyan.link.v1.LinkService.Inspect:output_type -> banyan.link.v1.InspectResponse
+	75,  // 187: banyan.link.v1.LinkService.OfferEvents:output_type -> banyan.link.v1.OfferEventsResponse
+	79,  // 188: banyan.link.v1.LinkService.FetchEvents:output_type -> banyan.link.v1.FetchEventsResponse
+	85,  // 189: banyan.link.v1.LinkService.Search:output_type -> banyan.link.v1.SearchResponse
+	89,  // 190: banyan.link.v1.LinkService.Count:output_type -> banyan.link.v1.CountResponse
+	93,  // 191: banyan.link.v1.LinkService.History:output_type -> banyan.link.v1.HistoryResponse
+	41,  // 192: banyan.link.v1.LinkService.Authors:output_type -> banyan.link.v1.AuthorsResponse
+	62,  // 193: banyan.link.v1.LinkService.Keep:output_type -> banyan.link.v1.KeepResponse
+	56,  // 194: banyan.link.v1.JoinService.Redeem:output_type -> banyan.link.v1.RedeemResponse
+	65,  // 195: banyan.link.v1.JoinService.Recover:output_type -> banyan.link.v1.RecoverResponse
+	180, // [180:196] is the sub-list for method output_type
+	164, // [164:180] is the sub-list for method input_type
+	164, // [164:164] is the sub-list for extension type_name
+	164, // [164:164] is the sub-list for extension extendee
+	0,   // [0:164] is the sub-list for field type_name
 }
 
 func init() { file_banyan_link_v1_link_proto_init() }
@@ -10100,7 +10245,7 @@ func file_banyan_link_v1_link_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_banyan_link_v1_link_proto_rawDesc), len(file_banyan_link_v1_link_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   105,
+			NumMessages:   107,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

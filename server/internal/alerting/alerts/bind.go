@@ -191,7 +191,7 @@ func (e *engine) configure(c *tree.Context) *definition {
 	d.invalid = ""
 	d.failure = ""
 	d.reported = nil
-	d.selected = 0
+	d.selected, d.sameTime = 0, false
 	d.unmodified = changedInBuiltin(c.SettingNamed) == ""
 	if d.spec, err = parseSpec(c.SettingNamed); err != nil { // another version may have accepted it
 		d.spec = &spec{enabled: c.SettingNamed(settingEnabled).Bool(), builtin: c.SettingNamed(settingBuiltin).Text()}

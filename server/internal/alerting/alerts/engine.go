@@ -95,6 +95,7 @@ type definition struct {
 	poll          *poll                          // of a definition on a query
 	results       map[model.Address]*modelResult // the model results that it watches
 	selected      int                            // variables that its query selects; -1 before it has run
+	sameTime      bool                           // its query has added up readings that share a time
 	limited       bool                           // there were more variables than may be watched
 	reported      *definitionStatus              // last published status, or nil
 	actedAt       []model.Time                   // when corrective actions ran
@@ -357,6 +358,8 @@ func (e *engine) publish() {
 		now := definitionStatus{watched: d.watched + max(d.selected, 0), problem: d.problem()}
 		if d.matchesNothing() {
 			now.warning = "it matches no variable that its author may see"
+		} else if d.sameTime && d.running() {
+			now.warning = "its sum adds up readings that share a time, which may be corrections; run its query for details"
 		}
 		if d.failing != nil && now.problem == d.failure {
 			now.at = model.Address{Path: d.failing.path, Name: d.failing.variable}

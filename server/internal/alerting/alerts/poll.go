@@ -137,7 +137,7 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 		return
 	}
 
-	d.selected = o.Selected
+	d.selected, d.sameTime = o.Selected, o.SameTime
 	d.failure = ""
 	p.latest = series.Evaluation{Time: p.Time, Took: time.Since(began)}
 	if d.policy.Sampled {

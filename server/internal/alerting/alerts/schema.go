@@ -122,7 +122,7 @@ var definitionSchema = model.Schema{
 	Variables: []model.Variable{
 		variableWatched:   {Name: "watched", Type: model.TypeInt64, Description: "How many variables it watches."},
 		variableProblem:   {Name: "problem", Type: model.TypeString, Description: "Why it cannot be evaluated; empty if it can."},
-		variableWarning:   {Name: "warning", Type: model.TypeString, Description: "Says so if its watch or query matches no variable."},
+		variableWarning:   {Name: "warning", Type: model.TypeString, Description: "Says so if its watch or query matches no variable, or if its sum adds up readings that share a time."},
 		variableProblemAt: {Name: "problem_at", Type: model.TypeRef, Description: "The variable on which it cannot be evaluated, if there is one."},
 	},
 }

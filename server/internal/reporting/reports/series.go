@@ -104,20 +104,30 @@ func (r *run) removedSeries(ctx context.Context, entries func(*model.Schema) []s
 		model.ContextID
 	}
 	var order []place
+	var lost []string
 	byContext := map[place][]history.Removed{}
 	for _, root := range r.roots() {
-		list, incomplete, err := r.cfg.History.Removed(ctx, r.who, root)
+		list, incomplete, err := r.cfg.History.RemovedAndGaps(ctx, r.who, root, func(gone *history.Removed) bool {
+			lostInPeriod := gone.LeftOut() == "" && gone.Until > r.period.From.UnixMilli() && gone.From < r.period.Until.UnixMilli()
+			return !gone.IsGap() || lostInPeriod && root.Contains(gone.Context.Path)
+		})
 		if err != nil {
 			return nil, false, err
 		}
 		partial = partial || incomplete
 		for _, gone := range list {
-			if at := (place{gone.Context.Path, gone.Context.ID}); r.covers(at.Path) {
+			if at := (place{gone.Context.Path, gone.Context.ID}); r.covers(at.Path) && gone.IsGap() {
+				lost = append(lost, at.Path.String())
+			} else if r.covers(at.Path) {
 				if byContext[at] = append(byContext[at], gone); len(byContext[at]) == 1 {
 					order = append(order, at)
 				}
 			}
 		}
+	}
+
+	if len(lost) > 0 {
+		r.doc.Warn("The history of these removed devices was lost, so they may be missing: %s.", document.Some(lost))
 	}
 
 	for _, at := range order {

@@ -103,6 +103,7 @@ func (h *History) ownRevisions(ctx context.Context, q transfer.ChangesQuery, out
 			at := model.Address{Path: c.Path, Name: r.Key.Name}
 			out.Revisions = append(out.Revisions, transfer.Revision{
 				At: at, Number: r.Number, From: max(1, r.From), Until: min(r.Until, maxTime), Deleted: r.Deleted || r.Corrected, Corrected: r.Corrected,
+				UnitChange: r.UnitChange,
 			})
 		}
 	}
@@ -146,6 +147,7 @@ func (h *History) encodeChanges(who access.Principal, root model.Path, found *tr
 		if _, _, hidden := h.variable(who, "history", r.At); hidden == nil && root.Contains(r.At.Path) {
 			wire.Revisions = append(wire.Revisions, &linkv1.HistoryRevision{
 				Address: addressBelow(root, r.At), Number: r.Number, From: r.From, Until: r.Until, Deleted: r.Deleted, Corrected: r.Corrected,
+				Units: encodeUnits(&r.UnitChange),
 			})
 		}
 	}
@@ -217,6 +219,7 @@ func decodeChanges(mount model.Path, q transfer.ChangesQuery, wire *linkv1.Histo
 		if at, err := addressFrom(mount, r.GetAddress()); err == nil {
 			out.Revisions = append(out.Revisions, transfer.Revision{
 				At: at, Number: r.GetNumber(), From: r.GetFrom(), Until: r.GetUntil(), Deleted: r.GetDeleted(), Corrected: r.GetCorrected(),
+				UnitChange: decodeUnits(r.GetUnits()),
 			})
 		}
 	}

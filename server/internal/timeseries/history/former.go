@@ -19,6 +19,7 @@ import (
 	"banyan/proto/linkv1"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/subjects"
+	"banyan/server/internal/timeseries/droppedseries"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/store"
 	"banyan/tree"
@@ -49,6 +50,9 @@ type formerContext struct {
 	// Of a device: its devices.Identity, and its devices.SettingEarlier.
 	Identity string `json:"identity,omitempty"`
 	Earlier  string `json:"earlier,omitempty"`
+	// Kind is set for a device, and for the context that has the periods in which series were left out.
+	Kind    string                 `json:"kind,omitempty"`
+	LeftOut []droppedseries.Period `json:"left_out,omitempty"`
 }
 
 // formerAncestor is a context from which a removed one inherited tags. They are not merged, because a
@@ -77,6 +81,7 @@ type formerContexts struct {
 	present idmap.Map[*description]
 	tagged  map[model.Path]*description // the present contexts that have tags
 	known   map[string]formerContext    // by path
+	sources map[string]bool             // the paths whose records may have a Kind
 	unsaved map[string]bool
 	loaded  bool
 }
@@ -114,7 +119,7 @@ func (f *formerContexts) note(c *tree.Context) {
 	tags := proto.TagsOf(c.Extra)
 	isPushed := c.Schema.Kind == archive.KindReceived
 	hasLabel := c.Label != "" && len(c.Schema.Variables) > 0
-	hasSettings := isPushed || subjects.IsDevice(c.Schema)
+	hasSettings := isPushed || subjects.IsDevice(c.Schema) || c.Schema.Kind == droppedseries.Kind
 	if len(tags) == 0 && !hasLabel && !hasSettings {
 		return
 	}
@@ -144,6 +149,12 @@ func (f *formerContexts) record(id model.ContextID, path model.Path) formerConte
 		was.Pushed = forgottenOf(c)
 		if subjects.IsDevice(d.schema) {
 			was.Identity, was.Earlier = devices.Identity(c.Schema, c.SettingNamed), c.SettingNamed(devices.SettingEarlier).Text()
+			was.Kind = d.schema.Kind
+		} else if d.schema.Kind == droppedseries.Kind {
+			was.Kind, was.LeftOut = d.schema.Kind, droppedseries.Periods(c)
+			for i, p := range was.LeftOut {
+				was.LeftOut[i].Series = p.Series.Within(maxUnitBytes)
+			}
 		}
 	}
 	return was
@@ -175,10 +186,11 @@ func (h *History) noteFormer(changed []tree.Context, removed []tree.Tombstone) {
 		if moved[gone.ID] || !isRecorded {
 			continue
 		}
-		if was := f.record(gone.ID, gone.Path); was.Label+was.Identity != "" || was.Pushed != nil || len(was.Tags)+len(was.Above) > 0 {
+		if was := f.record(gone.ID, gone.Path); was.Label+was.Kind != "" || was.Pushed != nil || len(was.Tags)+len(was.Above) > 0 {
 			path := gone.Path.String()
 			was.Removed = h.cfg.Now().UnixMilli()
-			f.known[path], f.unsaved[path] = was, true
+			f.put(path, was)
+			f.unsaved[path] = true
 			controller.Signal(f.changed)
 		}
 	}
@@ -204,7 +216,7 @@ func (h *History) loadFormer(ctx context.Context) error {
 	err := h.cfg.Store.Records(ctx, spaceFormer, "", func(path string, value []byte) error {
 		var c formerContext
 		if !f.unsaved[path] && json.Unmarshal(value, &c) == nil {
-			f.known[path] = c
+			f.put(path, c)
 		}
 		return nil
 	})
@@ -379,6 +391,13 @@ func (h *History) forgetFormer(ctx context.Context, below model.Path) error {
 		}
 	}
 	return err
+}
+
+func (f *formerContexts) put(path string, was formerContext) {
+	f.known[path] = was
+	if was.Kind != "" {
+		f.sources[path] = true
+	}
 }
 
 // drop removes a record, and has runFormer delete it.

@@ -72,6 +72,7 @@ type History struct {
 
 	handovers handovers
 	former    formerContexts
+	remarks   remarks
 	origin    origin // only startOrigin and then runOrigin use it
 
 	withheld        *withdrawal.Holds // copies that are hidden; see spaceWithheld
@@ -99,7 +100,9 @@ func New(cfg Config) *History {
 	h.withheld = withdrawal.NewHolds(spaceWithheld)
 	h.former = formerContexts{
 		tagged: map[model.Path]*description{}, changed: make(chan struct{}, 1), known: map[string]formerContext{}, unsaved: map[string]bool{},
+		sources: map[string]bool{},
 	}
+	h.remarks = remarks{changed: make(chan struct{}, 1), all: map[string]remark{}, unsaved: map[string]bool{}}
 	h.orphans.listing = make(chan struct{}, 1)
 	h.sitesMoved = make(chan struct{}, 1)
 	h.pages.Spare = memlimit.Spare
@@ -112,6 +115,7 @@ func New(cfg Config) *History {
 		Role: roleOf(&cfg.Env), Cutoff: cfg.Cutoff, LastJump: cfg.LastClockJump, SetBackFrom: cfg.ClockSetBackFrom,
 		NoCursorLog: func() bool { return !cfg.Releases.AllRun(releases.Format6) },
 		OldFormat:   oldFormat(&cfg.Env, cfg.Cluster != nil),
+		Remarks:     &h.remarks,
 	}, settings)
 	h.listing = make(chan struct{}, 1)
 	h.outbound, h.recent = h.newOutbound(), recent.New(recent.Config{
@@ -144,12 +148,12 @@ func (h *History) Module() controller.Module {
 		},
 		Observe: h.observe,
 		Start: func(ctx context.Context) error {
-			return errors.Join(h.startOrigin(ctx), h.startMoves(ctx), h.loadHandovers(ctx), h.loadRerouted(ctx), h.withheld.Load(ctx, h.cfg.Store))
+			return errors.Join(h.startOrigin(ctx), h.startMoves(ctx), h.loadHandovers(ctx), h.loadRerouted(ctx), h.loadRemarks(ctx), h.withheld.Load(ctx, h.cfg.Store))
 		},
 		Tasks: []controller.Task{
 			{Name: "history", Run: h.runArchive}, {Name: "history-jobs", Run: h.runJobs}, {Name: "history-recent", Run: h.recent.Run},
 			{Name: "history-status", Run: h.runStatus}, {Name: "history-forecast", Run: h.runForecasts}, {Name: "history-removed", Run: h.runFormer},
-			{Name: "history-forgotten", Run: h.runForgotten},
+			{Name: "history-forgotten", Run: h.runForgotten}, {Name: "history-remarks", Run: h.runRemarks},
 			{Name: "history-origin", Run: h.runOrigin}, {Name: "history-moves", Run: h.runMoves},
 		},
 		Metrics: append(h.metrics(), h.storageMetrics()...),

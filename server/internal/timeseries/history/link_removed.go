@@ -99,7 +99,7 @@ func (h *History) serveRemoved(ctx context.Context, who access.Principal, root m
 		return nil, err
 	}
 
-	found, partial, err := h.RemovedWhere(ctx, who, below, func(r *Removed) bool { return compareAddress(*r, after) > 0 })
+	found, partial, err := h.RemovedAndGaps(ctx, who, below, func(r *Removed) bool { return below.Contains(r.Context.Path) && compareAddress(*r, after) > 0 })
 	if err != nil {
 		return nil, err
 	}

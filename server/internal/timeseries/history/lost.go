@@ -70,6 +70,7 @@ func (h *History) runOrigin(ctx context.Context) error {
 
 // noteStart updates the origin for a start at a time. empty says that no history was found.
 func (h *History) noteStart(empty bool, at int64) {
+	defer h.forgetRemoved() // their gaps may have changed
 	o, epoch := &h.origin, h.cfg.Store.Epoch().Ordinal
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -48,6 +48,7 @@ func (h *History) newOutbound() *transfer.Node {
 		Holes:       func() []runs.Hole { return h.archive.Replica().Holes() },
 		Arriving:    h.arrivingSites,
 		FirstVia:    h.firstVia,
+		NoteUnits:   h.remarks.noteUnits,
 		PointOf:     func(path model.Path) (router.MountPoint, bool) { return h.cfg.Links().PointOf(path) },
 	}
 }
@@ -68,6 +69,9 @@ func (h *History) fetchForJob(ctx context.Context, point router.MountPoint, keys
 	answers := make([]transfer.Answer, len(series))
 	for i := range series {
 		answers[i] = transfer.Answer{Result: series[i].Result, Failure: series[i].Failure}
+		if s := &series[i]; s.SameTime != 0 && len(s.Points) > 0 && keys[i].IsCopy() && h.copies.Load().match(keys[i].Address) != nil {
+			h.remarks.NoteSameTime(keys[i], s.SameTime, max(s.SameTime, s.Points[len(s.Points)-1].Time)+1)
+		}
 	}
 	return answers
 }

@@ -345,6 +345,11 @@ func (h *History) ownRemoved(ctx context.Context, paths []model.Path) (found []R
 			}
 		}
 	}
+	gaps, err := h.removedGaps(ctx, paths)
+	if err != nil {
+		return nil, err
+	}
+	found = append(found, gaps...)
 	return found, h.describeRemoved(ctx, found)
 }
 
@@ -372,6 +377,12 @@ func (h *History) Removed(ctx context.Context, who access.Principal, below model
 
 // RemovedWhere is Removed for the series that pass a test. The test is called concurrently.
 func (h *History) RemovedWhere(ctx context.Context, who access.Principal, below model.Path, wanted func(*Removed) bool) (found []Removed, partial bool, err error) {
+	return h.RemovedAndGaps(ctx, who, below, func(r *Removed) bool { return !r.IsGap() && wanted(r) })
+}
+
+// RemovedAndGaps is RemovedWhere with the entries that are gaps. Those may lie outside below, since they
+// concern other contexts too.
+func (h *History) RemovedAndGaps(ctx context.Context, who access.Principal, below model.Path, wanted func(*Removed) bool) (found []Removed, partial bool, err error) {
 	lists := h.removedListsAt(below)
 	parts := make([][]Removed, len(lists)+1)
 	partials := make([]bool, len(lists)+1)
@@ -379,14 +390,14 @@ func (h *History) RemovedWhere(ctx context.Context, who access.Principal, below 
 		var r Removed
 		reachesBack := false
 		for _, next := range all {
-			if !below.Contains(next.Context.Path) {
+			if !below.Contains(next.Context.Path) && !next.IsGap() {
 				continue
 			}
 			if next.Context != r.Context {
 				reachesBack = h.predecessorsOf(next.Context.Path) != nil
 			}
 			r = next
-			if reachesBack {
+			if reachesBack && !r.IsGap() {
 				r.From = 1 // only the predecessors' owners know when it begins
 			}
 			if wanted(&r) && h.seesRemoved(who, &r) && !h.isHandedOver(who, r.Context.ID, r.Variable) {
@@ -406,8 +417,10 @@ func (h *History) RemovedWhere(ctx context.Context, who access.Principal, below 
 		})
 	}
 
+	var copies []Removed
 	group.Go(func() error {
 		orphans, err := h.readOrphans(ctx, who)
+		copies = orphans.series
 		choose(len(lists), orphans.series)
 		partials[len(lists)] = slices.ContainsFunc(orphans.unasked, func(p model.Path) bool { return p.Contains(below) || below.Contains(p) })
 		return err
@@ -417,7 +430,7 @@ func (h *History) RemovedWhere(ctx context.Context, who access.Principal, below 
 	}
 
 	// Of several series at one address, keep the first, which is the one that resolver.find returns.
-	found = slices.Concat(parts...)
+	found = withoutCopiedLosses(slices.Concat(parts...), copies)
 	slices.SortStableFunc(found, func(a, b Removed) int { return compareAddress(a, b.Address()) })
 	found = slices.CompactFunc(found, func(a, b Removed) bool { return a.Address() == b.Address() })
 	return found, slices.Contains(partials, true), nil

@@ -66,12 +66,12 @@ func (s *Series) seams() (times []int64) {
 // splice fills the times for which the series has no data from another result for the same range.
 // isUnknown identifies the gaps that may be filled.
 func (s *Series) splice(q *Request, from int64, other *archive.Result, isUnknown func(archive.Point) bool) {
+	s.SameTime = cmp.Or(other.SameTime, s.SameTime)
 	switch {
 	case q.Step == 0:
 		if other.Next != 0 {
 			s.Next = min(other.Next, cmp.Or(s.Next, other.Next))
 		}
-		s.SameTime = cmp.Or(other.SameTime, s.SameTime)
 		s.Holes = append(unfilled(s.Holes, other.Points), unfilled(other.Holes, s.Points)...)
 		s.Points = splicePoints(s.Points, other.Points, from, cmp.Or(s.Next, q.Until), isUnknown)
 	case other.Step == s.Step:

@@ -117,10 +117,10 @@ func (r *alertReader) findStored(ctx context.Context, name []*labels.Matcher) er
 			take(v, false)
 			return false
 		})
-		if err := r.engine.eachRemoved(ctx, r.who, s, r.since, lastTime, take); err != nil {
+		if err := r.engine.eachRemoved(ctx, r.who, s, r.since, lastTime, take, nil); err != nil {
 			return err
 		}
-		if err := r.engine.eachRemoved(ctx, r.who, s, 1, lastTime, takePushed); err != nil {
+		if err := r.engine.eachRemoved(ctx, r.who, s, 1, lastTime, takePushed, nil); err != nil {
 			return err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/tags"
 	"banyan/server/internal/timeseries/droppedseries"
+	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/history/archive"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -47,18 +48,34 @@ func (e *Engine) limitedSources(who access.Principal) (found []limitedSource) {
 			source.end = live.Sample.Owner.Std().UnixMilli()
 		}
 
-		source.path = path
 		source.tags = tags.NewReader(e.cfg.Tree, decider, who).At(path)
-		source.kind = archive.KindReceived
-		if path.Base() == devices.SegmentScrapeTarget {
-			source.kind = devices.KindScraped
-			source.path = path.Parent()
-		}
+		source.path, source.kind = limitedBy(stored)
 		found = append(found, source)
 	}
 
 	slices.SortFunc(found, func(a, b limitedSource) int { return a.path.Compare(b.path) })
 	return found
+}
+
+// limitedBy returns the device or receiver whose periods are stored at a path, and the kind of its series.
+func limitedBy(stored model.Path) (source model.Path, kind string) {
+	if source = stored.Parent(); source.Base() == devices.SegmentScrapeTarget {
+		return source.Parent(), devices.KindScraped
+	}
+	return source, archive.KindReceived
+}
+
+// noteRemovedGap adds the gap of a removed context, if the selector may match a series that is missing.
+func (s *source) noteRemovedGap(sel *selector, r *history.Removed, at origin, from, until int64) {
+	if series := r.LeftOut(); series != "" && from < until {
+		at.path, at.kind = limitedBy(at.path)
+		s.notePeriod(sel, at, series, gap{ReasonSourceLimit, from, until})
+	} else if from < until {
+		at.kind = "" // the names and kinds of the device's series were lost with them
+		if v := (variable{&model.Variable{Name: "*"}, &at}); mayMatchLeftOut(sel, &v) {
+			s.shortfall.add(v, []gap{{reasonLost, from, until}})
+		}
+	}
 }
 
 // noteLeftOut adds a gap for each time in which a source has left out series that a selector may match.
@@ -114,7 +131,8 @@ func mayMatchLeftOut(s *selector, v *variable) bool {
 	if slices.ContainsFunc(s.tags, refutes) {
 		return false
 	}
-	return s.mayOwn || !slices.ContainsFunc(s.context, refutes) && mayMatchPrefix(s.path, v.path.String()+"/")
+	placed := mayMatchPrefix(s.path, v.path.String()+"/") || v.metric == nil && matchAll(s.path, v.path.String())
+	return s.mayOwn || placed && !slices.ContainsFunc(s.context, refutes)
 }
 
 // mayMatchPrefix reports whether a text that begins with prefix may match.

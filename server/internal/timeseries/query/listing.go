@@ -117,7 +117,7 @@ func (l *listing) each(ctx context.Context, matchers []*labels.Matcher, visit fu
 				if !doubtful {
 					see(v)
 				}
-			})
+			}, nil)
 		}
 		if foundAny && s.histogram == "" || err != nil {
 			break

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -76,6 +77,9 @@ func (r *reader) addRollups(ctx context.Context, at model.Address, w window, s *
 			return nil
 		} else if page.Failure != "" {
 			s.failure = page.Failure
+		}
+		if w.sums() {
+			s.sameTime = cmp.Or(s.sameTime, page.SameTime)
 		}
 		for _, b := range page.Buckets {
 			if n := len(all); n == 0 || b.Begin > all[n-1].LastTime { // each page begins with the rollup before it

@@ -2,6 +2,7 @@ package query
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"banyan/model"
@@ -15,6 +16,11 @@ type sameTimes struct {
 	at      int64
 	several bool
 }
+
+const sameTimePrefix = "same time: "
+
+// IsSameTime reports whether a warning is about a sum over readings that share a time.
+func IsSameTime(warning string) bool { return strings.HasPrefix(warning, sameTimePrefix) }
 
 // note records a variable with the first such time that it has. It does nothing if that is 0.
 func (s *sameTimes) note(v variable, at int64) {
@@ -35,6 +41,6 @@ func (s *sameTimes) warnings() []string {
 	if s.several {
 		which = "several series such as " + which
 	}
-	return []string{fmt.Sprintf("same time: the sum adds up readings of %s that share a time, first at %s; at node %s, %s",
+	return []string{fmt.Sprintf(sameTimePrefix+"the sum adds up readings of %s that share a time, first at %s; at node %s, %s",
 		which, model.TimeOf(time.UnixMilli(s.at)), s.example.owner.Name, history.SameTimeHint)}
 }

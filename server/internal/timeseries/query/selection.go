@@ -267,7 +267,7 @@ func (e *Engine) find(who access.Principal, limit int, selectors ...[]*labels.Ma
 // eachRemoved visits the removed variables that match and have history in a range. They have the tags that
 // they had then, and others that their paths inherit now. doubtful is set for a variable that fails to
 // match only because it lacks a tag, since the record of its tags may be missing.
-func (e *Engine) eachRemoved(ctx context.Context, who access.Principal, s *selector, from, until int64, visit func(v *variable, doubtful bool)) error {
+func (e *Engine) eachRemoved(ctx context.Context, who access.Principal, s *selector, from, until int64, visit func(v *variable, doubtful bool), visitGap func(*history.Removed, origin)) error {
 	below := model.Root
 	mayOwn := s.mode != asVariables && s.mentionsBuiltIn
 	if text, one := exactValue(s.path); one {
@@ -278,15 +278,27 @@ func (e *Engine) eachRemoved(ctx context.Context, who access.Principal, s *selec
 	}
 
 	// A site that cannot list its removed series is reported wherever a query selects a series of it.
-	removed, _, err := e.cfg.History.RemovedWhere(ctx, who, below, func(r *history.Removed) bool {
+	removed, _, err := e.cfg.History.RemovedAndGaps(ctx, who, below, func(r *history.Removed) bool {
 		if r.Until < from || r.From >= until {
 			return false
+		}
+		if r.IsGap() {
+			return visitGap != nil
 		}
 		p, matches := s.pickOf(e.cfg.History.Described(r).Schema, r.Variable)
 		return matches && (p.metric != "" || matchAll(s.path, r.Context.Path.String()))
 	})
 
 	reader := tags.NewReader(e.cfg.Tree, e.cfg.Policies.Decider(), who)
+	removed = slices.DeleteFunc(removed, func(r history.Removed) bool {
+		if r.IsGap() {
+			at := e.originOf(r.Context)
+			at.tags = reader.OfRemoved(r.Context, r.Above)
+			visitGap(&r, at)
+		}
+		return r.IsGap()
+	})
+
 	var found []variable
 	var picks []pick
 	s.mayOwn = mayOwn

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"banyan/model"
+	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/history/archive/steps"
 	"banyan/tree"
 
@@ -246,6 +247,8 @@ func (s *source) gather(ctx context.Context, sel *selector, from, until int64, l
 			} else {
 				found.add(v)
 			}
+		}, func(r *history.Removed, at origin) {
+			s.noteRemovedGap(sel, r, at, max(from, r.From), min(until, r.Until))
 		})
 		for _, mount := range s.engine.cfg.History.Unlisted() {
 			if i := slices.IndexFunc(found.list, func(v variable) bool { return mount.Contains(v.path) }); i >= 0 {

@@ -23,6 +23,8 @@ type position struct {
 	Complete model.Time `json:"complete,omitzero"`
 	// Newest is the time of the newest local sample that was sent. A new leader may lack that sample.
 	Newest model.Time `json:"newest,omitzero"`
+	// Reach is stored in a cluster while a round is sending local samples, none of which is later.
+	Reach model.Time `json:"reach,omitzero"`
 	// Ahead holds the digests of records beyond the position that need not be sent again. They were
 	// delivered in a batch of which the rest has failed.
 	Ahead string `json:"ahead,omitzero"`

@@ -3,6 +3,7 @@ package sinks
 import (
 	"context"
 	"sort"
+	"time"
 
 	"banyan/model"
 	"banyan/server/internal/timeseries/history/archive"
@@ -14,6 +15,7 @@ import (
 func (r *runner) sendHistory(ctx context.Context) (done progress, err error) {
 	if r.feed == nil {
 		cfg := transfer.FeedConfig{ID: r.context.ID, Who: r.author.Principal, Created: r.pos.Created, Newest: r.pos.Newest, Complete: r.pos.Complete, Send: r.sendRuns}
+		cfg.Reach = r.pos.Reach
 		if r.startsNow() {
 			cfg.Since = r.pos.Created
 		}
@@ -27,6 +29,9 @@ func (r *runner) sendHistory(ctx context.Context) (done progress, err error) {
 	got, err := r.feed.Round(ctx)
 	if err == nil && !got.Complete.IsZero() {
 		r.pos.Complete = model.TimeOf(got.Complete)
+	}
+	if err == nil {
+		r.pos.Reach = 0 // Newest is stored instead
 	}
 	r.updateStatus(ctx, func(s *status) { s.leftOut = got.LeftOut })
 	return progress{more: got.More, incomplete: got.Incomplete}, err
@@ -73,6 +78,28 @@ func (r *runner) sendRuns(ctx context.Context, runs []transfer.Run) error {
 		ends[i] = len(records)
 	}
 
+	if r.writeErr = r.storeReach(ctx, &next); r.writeErr != nil {
+		return r.writeErr
+	}
 	r.writeErr = r.write(ctx, next, records, func(i int) source { return r.sampleSource(runs[sort.SearchInts(ends, i+1)].Address) })
 	return r.writeErr
+}
+
+// reachAhead limits the commits of storeReach to about one a second.
+const reachAhead = model.Time(time.Second)
+
+// storeReach tells a cluster's next leader how late the local samples of a position may be, before they are sent.
+func (r *runner) storeReach(ctx context.Context, next *position) error {
+	if r.Cluster == nil || next.Newest <= max(r.pos.Newest, r.pos.Reach) {
+		return nil
+	}
+	r.statusMu.Lock()
+	stored := r.status.stored
+	r.statusMu.Unlock()
+	stored.Reach = max(next.Newest, model.TimeOf(r.Now())) + reachAhead
+	if err := r.save(ctx, stored); err != nil {
+		return err
+	}
+	r.pos.Reach, next.Reach = stored.Reach, stored.Reach
+	return nil
 }

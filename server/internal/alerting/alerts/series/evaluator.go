@@ -11,6 +11,7 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/timeseries/query"
 	"banyan/server/internal/timeseries/query/lineage"
 )
 
@@ -36,7 +37,9 @@ type Evaluator struct {
 	// Lacks has the reasons for which history was incomplete then.
 	Lacks map[string]bool
 	// At is the time of the latest evaluation.
-	At        time.Time
+	At time.Time
+	// SameTime is set if that evaluation has added up readings that share a time.
+	SameTime  bool
 	lastGaps  []*apiv1.QueryGap // of that evaluation
 	lastLacks *lineage.Lacks    // of that evaluation
 }
@@ -159,6 +162,7 @@ func (e *Evaluator) Evaluate(ctx context.Context, clock func() time.Time, trace 
 	e.At = clock().Truncate(time.Millisecond) // learning can take minutes
 	answer, lacks, err := trace(ctx, e.At)
 	e.lastGaps = answer.GetGaps()
+	e.SameTime = slices.ContainsFunc(answer.GetWarnings(), query.IsSameTime)
 	e.lastLacks = lacks
 	if err := cmp.Or(err, CheckSize(answer)); err != nil {
 		return nil, err

@@ -65,6 +65,7 @@ type Observer struct {
 type Outcome struct {
 	Samples  []Sample
 	Selected int
+	SameTime bool // as in Evaluator
 	notGood  []badInput
 	sources  Set // the inputs; nil unless findSources has listed them
 	// The sets are filled only when an alert begins or may end.
@@ -117,6 +118,7 @@ func (v *Observer) Observe(ctx context.Context, clock func() time.Time, followed
 		err = failed
 		if round == 0 && err == nil {
 			o.Samples, err = v.evaluate(ctx, clock, selectors)
+			o.SameTime = v.SameTime
 		}
 	}
 

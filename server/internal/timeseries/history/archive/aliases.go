@@ -9,18 +9,19 @@ import (
 
 // Aliases for the types of the subpackages that users of an archive need.
 type (
-	Coarse    = disk.Coarse
-	Tail      = disk.Tail
-	Bucket    = codec.Bucket
-	Periods   = codec.Periods
-	Key       = disk.Key
-	Identity  = disk.Identity
-	Point     = codec.Point
-	Range     = disk.Range
-	Result    = disk.Result
-	Ended     = disk.Ended
-	Revision  = disk.Revision
-	UnitSince = disk.UnitSince
+	Coarse     = disk.Coarse
+	Tail       = disk.Tail
+	Bucket     = codec.Bucket
+	Periods    = codec.Periods
+	Key        = disk.Key
+	Identity   = disk.Identity
+	Point      = codec.Point
+	Range      = disk.Range
+	Result     = disk.Result
+	Ended      = disk.Ended
+	Revision   = disk.Revision
+	UnitChange = disk.UnitChange
+	UnitSince  = disk.UnitSince
 
 	Declaration = disk.Declaration
 )

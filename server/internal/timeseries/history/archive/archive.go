@@ -44,6 +44,18 @@ type Config struct {
 	// OldFormat is like NoCursorLog, for a release that does not read segments. Once it returns
 	// false, the file's format is upgraded permanently.
 	OldFormat func(context.Context) bool
+	// Remarks may be nil.
+	Remarks Remarks
+}
+
+// Remarks stores what rollups and copies cannot show. Its methods must not call the archive.
+type Remarks interface {
+	// NoteSameTime records that readings which share a time were all kept within a range.
+	NoteSameTime(key Key, from, until int64)
+	// SameTime returns the first time of a range for which that may be so, or 0.
+	SameTime(key Key, from, until int64) int64
+	// Units returns the declarations for a copy. own are those of this node that match it.
+	Units(key Key, own []Declaration) []Declaration
 }
 
 // Settings say what is recorded, and within which limits. They are immutable.

@@ -126,10 +126,29 @@ func (a *Archive) doubtfulSameTime(key Key, points []Point) int64 {
 		if !adjacent || first.SameAs(*second) {
 			continue
 		}
+		if key.IsCopy() { // the owner's policy decides
+			return a.notedSameTime(key, first.Time, points[len(points)-1].Time)
+		}
 		if a.settings.Load().RuleOf(key).DoubtsSameTime {
 			return first.Time
 		}
 		break
 	}
 	return 0
+}
+
+// noteSameTime records that readings which share a time were kept from one time until before another,
+// unless that is what the policy asks for.
+func (a *Archive) noteSameTime(key Key, from, until int64) {
+	if a.cfg.Remarks != nil && from != 0 && a.settings.Load().RuleOf(key).DoubtsSameTime {
+		a.cfg.Remarks.NoteSameTime(key, from, until)
+	}
+}
+
+// notedSameTime returns Result.SameTime for rollups and copies.
+func (a *Archive) notedSameTime(key Key, from, until int64) int64 {
+	if a.cfg.Remarks == nil || !key.IsCopy() && !a.settings.Load().RuleOf(key).DoubtsSameTime {
+		return 0
+	}
+	return a.cfg.Remarks.SameTime(key, from, until)
 }

@@ -137,6 +137,9 @@ func (a *Archive) claimCurrent(s *series, rule *Rule, r *Reading, p Point, head 
 		return c
 	case sameAsPrevious: // the sender's clock is coarser than its readings
 		p.Time = max(p.Time, s.last.Time+1)
+		if p.Good() && s.last.Good() {
+			a.noteSameTime(r.Key, p.Time-1, p.Time)
+		}
 	case !r.Timed && implausibleTime, rule.checkAge(r.Key.Type, p.Time, now) != nil:
 		p.Time = max(now, end+1)
 	}

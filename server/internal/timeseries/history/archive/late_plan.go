@@ -58,6 +58,7 @@ func (a *Archive) planLate(ctx context.Context, key Key, readings []fill.Reading
 	p.corrected.Units = units.Store(p.corrected.Points, p.corrected.Corrections)
 	p.Imported = Imported{Added: f.Fresh, Conflicting: f.Conflicting, Replaced: len(p.corrected.Points)}
 	p.promptlyReplaced = f.PromptlyReplaced
+	a.noteSameTime(key, f.SharedFrom, f.SharedUntil)
 	return p, nil
 }
 

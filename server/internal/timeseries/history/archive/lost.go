@@ -54,19 +54,25 @@ func (a *Archive) RecordsBefore(epoch uint64) (found bool) {
 	return found
 }
 
+// LatestLoss returns the latest loss whose history has not turned up, or the zero Loss.
+func (a *Archive) LatestLoss() (loss Loss) {
+	if losses := a.losses.Load(); losses != nil {
+		for _, l := range *losses {
+			if !a.Found(l) {
+				loss = l
+			}
+		}
+	}
+	return loss
+}
+
 // markLost marks the range of the latest loss in a result. Like holes, losses are not stored in the
 // series, so imports and late readings fill them as they fill any empty range.
 func (a *Archive) markLost(key Key, r Range, result *Result) {
-	losses := a.losses.Load()
-	if losses == nil || key.IsCopy() || nothingToMark(r, result) {
+	if key.IsCopy() || nothingToMark(r, result) {
 		return
 	}
-	var loss Loss
-	for _, l := range *losses {
-		if !a.Found(l) {
-			loss = l
-		}
-	}
+	loss := a.LatestLoss()
 	if key.Context.Epoch.Ordinal >= loss.Epoch || r.From >= loss.Until || len(runs.Between(a.Replica().Holes(), 0, 2)) > 0 {
 		return // a hole that early means that another member has not reported its data yet
 	}

@@ -100,6 +100,7 @@ func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Resul
 	result.Recording = v.Recording
 	if r.Step != 0 {
 		err = v.Buckets(ctx, r, now, result)
+		result.SameTime = a.notedSameTime(key, r.From, r.Until)
 	} else if _, err = v.Reach(ctx, now, result); err == nil {
 		result.Points = scratch.found[:0]
 		r.Steps = a.stepsOf(v, r)

@@ -15,7 +15,8 @@ func (a *Archive) Revisions(ctx context.Context, after int64, limit int) (list [
 		const query = "SELECT number, key, first, until, deleted, corrected FROM revisions WHERE number > ? ORDER BY number LIMIT ?"
 		var r Revision
 		var key string
-		return disk.EachRow(ctx, a.db.SQL, query, []any{after, limit}, []any{&r.Number, &key, &r.From, &r.Until, &r.Deleted, &r.Corrected}, func() (err error) {
+		err := disk.EachRow(ctx, a.db.SQL, query, []any{after, limit}, []any{&r.Number, &key, &r.From, &r.Until, &r.Deleted, &r.Corrected}, func() (err error) {
+			r.Declares = r.Corrected && r.From == 1
 			if r.Key, err = disk.ParseKey(key); err == nil && r.Corrected {
 				// A sink withdraws the whole range, so the range must not include expired samples, which
 				// cannot be read again.
@@ -27,6 +28,12 @@ func (a *Archive) Revisions(ctx context.Context, after int64, limit int) (list [
 			list = append(list, r)
 			return err
 		})
+		for i := 0; i < len(list) && err == nil; i++ {
+			if list[i].Declares {
+				err = a.describeUnits(ctx, &list[i])
+			}
+		}
+		return err
 	})
 	return list, err
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 
 	"banyan/model"
+	"banyan/server/internal/timeseries/history/archive"
 	"banyan/tree"
 )
 
@@ -46,6 +47,7 @@ type Revision struct {
 	Number, From, Until int64
 	Deleted             bool // samples that were read from the range earlier are no longer valid
 	Corrected           bool // the range was deleted in order to replace its samples
+	archive.UnitChange
 }
 
 func shortHash(s *model.Schema) uint64 { return binary.BigEndian.Uint64(s.Hash[:]) }

@@ -28,6 +28,8 @@ type FeedConfig struct {
 	// time up to which that feed had sent everything. Both may be ahead of the cursors and samples
 	// of a new leader.
 	Newest, Complete model.Time
+	// Reach, if not 0, says that the earlier feed ended within a round, and may have sent samples up to this time.
+	Reach model.Time
 	// Send gets new samples, one call at a time. After an error they are read again.
 	Send func(ctx context.Context, runs []Run) error
 }
@@ -111,7 +113,7 @@ func milliseconds(t model.Time) int64 { return int64(t) / int64(time.Millisecond
 func (f *Feed) runOf(s *trackedSeries, points []archive.Point) Run {
 	key := s.key()
 	if !key.IsCopy() {
-		points = f.moveFailoverGap(points)
+		points = f.repeatFailoverGap(f.moveFailoverGap(points))
 	}
 	return Run{Address: key.Address, Type: key.Type, Unit: s.variable().Unit, Node: f.Owner(&s.context.Context).Name, Own: !key.IsCopy(), Points: withoutRepeats(points)}
 }
@@ -132,6 +134,21 @@ func (f *Feed) moveFailoverGap(points []archive.Point) []archive.Point {
 		}
 	}
 	return points
+}
+
+// repeatFailoverGap adds a second gap after all that the former leader may have sent, if the first is
+// earlier. The last of those samples would otherwise seem to hold throughout the failover.
+func (f *Feed) repeatFailoverGap(points []archive.Point) []archive.Point {
+	after := milliseconds(max(f.feed.Newest, f.feed.Reach)) + 1
+	i := codec.FirstFrom(points, after+1) - 1
+	if i < 0 || points[i].Time == after || points[i].Code != archive.GapFailover && points[i].Code != archive.GapNotLeader {
+		return points
+	}
+	inHole := slices.ContainsFunc(f.Holes(), func(h runs.Hole) bool { return h.From <= points[i].Time && after < h.Until })
+	if !inHole {
+		return points
+	}
+	return slices.Insert(slices.Clone(points), i+1, archive.Point{Time: after, Code: points[i].Code})
 }
 
 func (f *Feed) take(ctx context.Context, pages []page) error {

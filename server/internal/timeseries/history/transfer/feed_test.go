@@ -18,7 +18,6 @@ func TestGapOfAFailoverCoversNothingThatWasSent(t *testing.T) {
 	}{
 		"the new leader was behind":       {400, 410, 401},
 		"it has all that was sent":        {100, 149, 150},
-		"the sink was behind too":         {400, 120, 150},
 		"later samples of other series":   {950, 960, 150},
 		"the position of an older leader": {0, 410, 150},
 	} {
@@ -46,5 +45,33 @@ func TestARepeatIsNotSentAsASample(t *testing.T) {
 	next.points = []archive.Point{repeat, reading}
 	if got := next.outgoing(); !slices.Equal(got, []archive.Point{reading}) {
 		t.Errorf("on the next page, %v are sent", got)
+	}
+}
+
+// The former leader may have sent samples after the first gap, so a second one must end the last of them.
+func TestFailoverHasAGapAfterAllThatMayHaveBeenSent(t *testing.T) {
+	for name, c := range map[string]struct {
+		newest, complete, reach model.Time
+		want                    []int64
+	}{
+		"a finished round":          {400, 410, 0, []int64{401}},
+		"an unfinished round":       {400, 410, 600, []int64{401, 601}},
+		"a sink that was behind":    {400, 120, 0, []int64{150, 401}},
+		"a round of the new leader": {400, 410, 950, []int64{401}},
+		"it has all that was begun": {100, 149, 120, []int64{150}},
+	} {
+		r := newRig(t, 1)
+		r.Holes = func() []runs.Hole { return []runs.Hole{{From: 150, Until: 900}} }
+		r.pass()
+		f := NewFeed(r.Node, r.Options, FeedConfig{Newest: c.newest * 1e6, Complete: c.complete * 1e6, Reach: c.reach * 1e6})
+		var got []int64
+		for _, p := range f.runOf(r.contexts[r.context.Path].series[0], []archive.Point{{Time: 100}, {Time: 150, Code: archive.GapFailover}, {Time: 900}}).Points {
+			if p.IsGap() {
+				got = append(got, p.Time)
+			}
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: gaps at %v, want %v", name, got, c.want)
+		}
 	}
 }

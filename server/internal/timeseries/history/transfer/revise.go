@@ -148,6 +148,9 @@ func (f *Job) queueChanges(src *source, changed *Changes) {
 			continue
 		}
 		_, replaces := f.sink.(*copier) // other sinks can only delete a sample and send a new one
+		if replaces && r.Declares {
+			f.NoteUnits(s.key(), &r)
+		}
 		switch s.pending = true; {
 		case r.Deleted && !r.Corrected:
 			src.ranges = append(src.ranges, &lateRange{trackedSeries: s, from: r.From, until: r.Until, deletion: r.Number})

@@ -39,6 +39,8 @@ type Node struct {
 	// Changes asks this node or, if mounted is set, a provider. It returns nil if the owner cannot
 	// report changes.
 	Changes func(ctx context.Context, point router.MountPoint, mounted bool, q ChangesQuery) (changes *Changes, failure string)
+	// NoteUnits is told when the declared units of a copied series change.
+	NoteUnits func(archive.Key, *Revision)
 	// CopiedUntil returns the time after which a failover can still lose local samples.
 	CopiedUntil func() int64
 	// Holes returns the times for which the leader of a cluster has no samples.

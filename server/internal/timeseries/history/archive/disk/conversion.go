@@ -2,6 +2,7 @@ package disk
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"sort"
 
@@ -100,6 +101,17 @@ func (c *Conversion) Changes() (times []int64) {
 		times = append(times, span.Time)
 	}
 	return times
+}
+
+// Differences returns the declarations that turn another conversion to the unit present into this one.
+func (c *Conversion) Differences(other Conversion, present string) (found []Declaration) {
+	edges := slices.Compact(slices.Sorted(slices.Values(slices.Concat([]int64{0, math.MaxInt64}, c.Changes(), other.Changes()))))
+	for i, at := range edges[:len(edges)-1] {
+		if was, is := cmp.Or(other.UnitAt(at), present), cmp.Or(c.UnitAt(at), present); was != is {
+			found = append(found, Declaration{From: at, Until: edges[i+1], RecordedAs: was, Unit: is})
+		}
+	}
+	return found
 }
 
 // UnitAt returns the unit of the values stored for a time.

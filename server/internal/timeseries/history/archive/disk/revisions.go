@@ -13,6 +13,14 @@ type Revision struct {
 	From, Until int64
 	Deleted     bool
 	Corrected   bool // samples in the range have other values now
+	UnitChange
+}
+
+// UnitChange is the part of a revision that tells a copy of a change of declared units. It is not stored.
+type UnitChange struct {
+	Declares   bool          // the revision is such a change
+	Redeclared bool          // it is not the first one of its series
+	Units      []Declaration // what the present declarations change; RecordedAs is the unit that applies without them
 }
 
 const (

@@ -33,6 +33,8 @@ type Filling struct {
 	Fresh       int // how many samples are not stored yet
 	// PromptlyReplaced counts the samples that readings with Claim.Prompt have replaced.
 	PromptlyReplaced int
+	// SharedFrom and SharedUntil span the times at which a good reading was placed beside another; 0 if none was.
+	SharedFrom, SharedUntil int64
 
 	// Corrections need these.
 	Type    model.Type
@@ -62,6 +64,9 @@ func (f *Filling) Place(readings []Reading) (placed []Reading) {
 		}
 		other, clash := taken[r.Time]
 		for clash && !other.SameAs(r.Point) && !f.Imported {
+			if r.Good() && other.Good() {
+				f.SharedFrom, f.SharedUntil = min(r.Time, cmp.Or(f.SharedFrom, r.Time)), max(r.Time+1, f.SharedUntil)
+			}
 			r.Time++
 			other, clash = taken[r.Time]
 		}
