@@ -86,6 +86,8 @@ type Log struct {
 	wordsFreed time.Time     // when freeDictionaries last ran
 	compacting atomic.Bool   // a temporary compactingFile may exist
 
+	refetched *refetched // nil unless a lost file was put back; set at the start
+
 	last     atomic.Int64  // key of the newest event
 	numbered atomic.Uint64 // number of the newest local event
 	total    atomic.Uint64 // events ever stored, including those of other nodes
@@ -177,6 +179,9 @@ func (l *Log) open(ctx context.Context, x *extent.Extent) error {
 		if err := l.redoDropped(); err != nil {
 			return err
 		}
+	}
+	if err := l.findRefetched(ctx); err != nil {
+		return err
 	}
 	return l.openExtent()
 }

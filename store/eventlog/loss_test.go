@@ -341,3 +341,39 @@ func TestMemberReportsLostFiles(t *testing.T) {
 		l.reopen().hasLost(1, 2)
 	}
 }
+
+func TestFileThatIsPutBackDoublesNoCopies(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	random, probe, site, _ := tiers(t, 300)
+	site.cfg.SegmentBytes, site.Log.cfg.SegmentBytes = 1<<30, 1<<30
+	site.mustWrite(sampleEvents(10, 0, site.node.NewID())...)
+	fetch(t, random, probe, site, model.SeverityDebug, 20_000)
+	aside, newest := t.TempDir(), []uint64{site.active.ordinal}
+	if err := site.Close(); err != nil {
+		t.Fatal(err)
+	}
+	site.moveFiles(site.dir, aside, newest)
+	site = reopenAs(site)
+	fetch(t, random, probe, site, model.SeverityWarning, 20_000) // the others are only in the lost file
+	if err := site.Close(); err != nil {
+		t.Fatal(err)
+	}
+	site.moveFiles(aside, site.dir, newest)
+
+	for _, form := range []string{"rows", "compacted"} {
+		site = reopenAs(site)
+		if stored := site.total.Load(); stored <= 310 {
+			t.Fatalf("only %d events are stored, so none was fetched again", stored)
+		}
+		var counted uint64
+		err := site.Scan(t.Context(), Scan{Numbers: allNumbers, Alike: true}, func(_ *model.KeptEvent, n uint64) { counted += n })
+		found, searching := site.Search(t.Context(), Search{})
+		if err := errors.Join(err, searching, site.Compact(t.Context())); err != nil {
+			t.Fatal(err)
+		}
+		if read := len(site.all(Query{})); read != 310 || counted != 310 || len(found.Events) != 310 {
+			t.Errorf("%s: %d events are read, %d counted and %d found", form, read, counted, len(found.Events))
+		}
+	}
+}

@@ -28,6 +28,7 @@ type Query struct {
 
 	committedFrom, committedTo int64 // microseconds, inclusive; both 0 for any time
 	fetched                    int   // rows fetched for this query so far
+	skipped                    *refetched
 }
 
 // Page is the result of one read.
@@ -66,6 +67,7 @@ func (l *Log) Read(ctx context.Context, q Query) (*Page, error) {
 
 	// Events committed meanwhile are readable but have no run yet, so leave them for the next page.
 	q.Before = min(q.Before, l.Last()+1)
+	q.skipped = l.refetched
 	var segments []*segment
 	if !l.severe.noneAfter(q.After, q.Least) {
 		segments = l.between(q.After, q.Before)

@@ -99,7 +99,8 @@ func (r *eventReader) admits(c *columnar.Cursor) (bool, error) {
 		return false, err
 	}
 	otherSource := p.Source != "" && p.Source != e.Source
-	if otherSource || p.Name != "" && p.Name != e.Name {
+	otherName := p.Name != "" && p.Name != e.Name
+	if otherSource || otherName || r.request.skipped.has(e) {
 		return false, nil
 	}
 	if p.Test == nil && !r.anywhere {

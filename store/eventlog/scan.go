@@ -50,7 +50,7 @@ func (l *Log) Scan(ctx context.Context, q Scan, do func(e *model.KeptEvent, coun
 		}
 		scan := Query{
 			After: max(first, 1) - 1, Before: min(end, last) + 1, Least: q.Least, Words: q.Words, Limit: readAtOnce, Bytes: maxRanked, Wanted: q.Wanted, Where: q.Where,
-			Pushdown:      q.Pushdown,
+			Pushdown: q.Pushdown, skipped: l.refetched,
 			committedFrom: int64(q.From+999) / 1000, committedTo: int64(until-1) / 1000,
 		}
 		if err := s.count(ctx, scan, &q, do); err != nil && !errors.Is(err, errSegmentGone) {
@@ -75,7 +75,8 @@ func (s *segment) hasAny(numbers func(model.EventSource) uint64) bool {
 // count scans a segment's matching events, using precomputed sums where they suffice.
 func (s *segment) count(ctx context.Context, scan Query, q *Scan, do func(*model.KeptEvent, uint64)) (err error) {
 	rest := []keyRange{{from: scan.After + 1, to: scan.Before - 1}}
-	if q.Alike && len(q.Words) == 0 && q.Where == nil {
+	unfiltered := len(q.Words) == 0 && q.Where == nil && !scan.skipped.overlaps(scan.After, scan.Before)
+	if q.Alike && unfiltered {
 		if rest, err = s.countFromSums(ctx, &scan, q, do); err != nil {
 			return err
 		}

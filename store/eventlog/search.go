@@ -64,7 +64,7 @@ func (l *Log) Search(ctx context.Context, q Search) (*Found, error) {
 	if q.Limit <= 0 {
 		q.Limit = readAtOnce
 	}
-	r := &ranking{Search: q, last: l.Last(), first: model.EventPlace{Committed: q.From}, end: model.LastEventPlace}
+	r := &ranking{Search: q, skipped: l.refetched, last: l.Last(), first: model.EventPlace{Committed: q.From}, end: model.LastEventPlace}
 	if q.Until != 0 {
 		r.end = model.EventPlace{Committed: q.Until}
 	}
@@ -91,6 +91,7 @@ type ranking struct {
 	last       model.EventKey // newer events have no run yet, and are left for the next search
 	first, end model.EventPlace
 	found      Found
+	skipped    *refetched
 }
 
 // admits reports whether an event is within the range, and wanted.
@@ -143,6 +144,7 @@ func (r *ranking) enough(all []model.KeptEvent) int {
 // rank scans a segment page by page. Each page narrows the remaining range.
 func (s *segment) rank(ctx context.Context, r *ranking) error {
 	q := Query{Newest: r.Newest, Least: r.Least, Words: r.Words, Limit: r.Limit, Bytes: maxRanked, Wanted: r.admits, Where: r.Where, Pushdown: r.Pushdown}
+	q.skipped = r.skipped
 	after, before := s.span()
 	before = min(before, r.last+1)
 	for {
