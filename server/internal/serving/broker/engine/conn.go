@@ -36,6 +36,7 @@ type conn struct {
 	// For whichever goroutine reads.
 	will          *sessions.Will // nil once the client has withdrawn it
 	clean         bool           // the client has sent a normal DISCONNECT, or was never accepted
+	heard         bool           // the client has sent a packet after its CONNECT
 	aliases       map[uint32]string
 	subscriptions map[string]*Subscription
 	feeds         sync.WaitGroup
@@ -128,7 +129,11 @@ func (c *conn) detachSession(running context.Context) {
 		if delayed {
 			c.will.Published = c.reportDelayedWill
 		}
+		withdrawn := c.will == nil && c.session.HasWill()
 		c.session.Detach(c.will != nil)
+		if withdrawn { // or a crash would publish it
+			_ = s.awaitStored(running.Done(), s.state.Position()) // the write is repeated until it succeeds
+		}
 	})
 }
 

@@ -82,6 +82,10 @@ func (c *conn) fill(input []byte) ([]byte, error) {
 
 // handle takes one packet. An error ends the connection; a packet.Reason is sent to the client.
 func (c *conn) handle(ctx context.Context, h packet.Header, body []byte) error {
+	if !c.heard {
+		c.heard = true
+		c.locked(c.session.Heard)
+	}
 	switch h.Type {
 	case packet.TypePublish:
 		return c.onPublish(ctx, h.Flags, body)

@@ -166,7 +166,8 @@ func (l *loader) applySession() {
 		l.sequence = max(l.sequence, number)
 	}
 
-	s.expiry, s.left, s.will = expiry, left, nil
+	s.expiry, s.left, s.will = expiry&^1, left, nil
+	s.unheard = expiry&1 != 0
 	if hasWill {
 		s.will = &Will{Delay: time.Duration(l.number()), Lifetime: time.Duration(l.number()), Message: l.content()}
 		s.will.Message.detach()

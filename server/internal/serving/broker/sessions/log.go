@@ -16,7 +16,7 @@ const (
 	opMessage     op = iota + 1 // number; QoS, retain, transient, expires; topic, bridge, payload, properties
 	opRetain                    // message
 	opUnretain                  // topic
-	opSession                   // session, expiry, left, has will; owner, client ID, user; then delay, lifetime and a message
+	opSession                   // session, expiry whose lowest bit is unheard, left, has will; owner, client ID, user; then delay, lifetime and a message
 	opEnd                       // session
 	opSubscribe                 // session, options, identifier; filter, cursor
 	opUnsubscribe               // session; filter
@@ -112,7 +112,7 @@ func (s *Session) logSession() {
 		s.number = s.state.nextSequence()
 	}
 	l := &s.state.log
-	l.begin(opSession, s.number, uint64(s.expiry), milliseconds(s.left), bit(s.will != nil))
+	l.begin(opSession, s.number, uint64(s.expiry)&^1|bit(s.unheard && s.Persistent()), milliseconds(s.left), bit(s.will != nil))
 	l.text(s.Key.Owner, s.Key.ClientID, s.User)
 	if s.will != nil {
 		l.numbers(uint64(s.will.Delay), uint64(s.will.Lifetime))

@@ -2,6 +2,7 @@ package sessions
 
 import (
 	"fmt"
+	"hash/maphash"
 	"iter"
 	"maps"
 	"strings"
@@ -12,6 +13,20 @@ import (
 
 // Key names a session. Client IDs of different owners never collide.
 type Key struct{ Owner, ClientID string }
+
+var keySeed = maphash.MakeSeed()
+
+func (k Key) hash() uint64 { return maphash.Comparable(keySeed, k) }
+
+// maxEnded bounds State.ended, which begins anew when it is full.
+const maxEnded = 100_000
+
+func (st *State) noteEnded(key Key) {
+	if st.ended == nil || len(st.ended) >= maxEnded {
+		st.ended = map[uint64]bool{}
+	}
+	st.ended[key.hash()] = true
+}
 
 // Will is a last will.
 type Will struct {
@@ -38,6 +53,9 @@ type Session struct {
 	will   *Will
 	// marksLost is set once a mark was not stored. Such a session cannot be resumed.
 	marksLost bool
+	// unheard is set in a session that replaces one which the broker has ended, until its client sends
+	// a packet. Before that, the client may have missed the CONNACK which told it so.
+	unheard bool
 
 	subscriptions map[string]*subscription
 	incoming      map[uint16]bool // QoS 2 messages that await PUBREL; true while their readings may not be stored
@@ -62,7 +80,8 @@ func (st *State) Find(key Key) *Session { return st.sessions[key] }
 // All returns the sessions. They may be ended meanwhile.
 func (st *State) All() iter.Seq[*Session] { return maps.Values(st.sessions) }
 
-// Attach starts or resumes a session that has no connection.
+// Attach starts or resumes a session that has no connection. One that replaces a lost session
+// counts as present only once its client was heard.
 func (st *State) Attach(t Terms) (s *Session, present bool) {
 	old := st.sessions[t.Key]
 	if old != nil {
@@ -72,12 +91,12 @@ func (st *State) Attach(t Terms) (s *Session, present bool) {
 		s.End("its client began a new one")
 	}
 	if s, present = st.sessions[t.Key]; !present {
-		s = &Session{Key: t.Key, User: t.User, state: st}
+		s = &Session{Key: t.Key, User: t.User, state: st, unheard: !t.Clean && st.ended[t.Key.hash()]}
 		st.sessions[t.Key] = s
 	}
 
 	replaced := old != nil && !present
-	changed := replaced || s.expiry != t.Expiry
+	changed := replaced || s.expiry != t.Expiry || s.will != nil
 	s.Rights, s.conn = t.Rights, t.Conn
 	s.expiry, s.will = t.Expiry, t.Will
 	s.left, s.grace = time.Time{}, time.Time{}
@@ -87,8 +106,21 @@ func (st *State) Attach(t Terms) (s *Session, present bool) {
 	}
 	s.prepareResend()
 	s.requestRebalance()
-	return s, present
+	return s, present && !s.unheard
 }
+
+// Heard notes that the client has sent a packet, and so has got its CONNACK.
+func (s *Session) Heard() {
+	delete(s.state.ended, s.Key.hash())
+	if s.unheard && s.Persistent() {
+		s.unheard = false
+		s.logSession()
+		s.needs = s.state.Position()
+	}
+}
+
+// HasWill reports whether the session has a will that is yet to be published.
+func (s *Session) HasWill() bool { return s.will != nil }
 
 // Detach ends a session's connection. Its will is published now or after its delay, if withWill is set.
 func (s *Session) Detach(withWill bool) {
@@ -172,6 +204,7 @@ func (s *Session) end(code packet.Code, why string) {
 	}
 	if lost := s.clear(); why != "" { // a client that wants no session gives up what is on its way
 		s.reportDropped(lost, "its session ended because "+why)
+		st.noteEnded(s.Key)
 	}
 
 	if s.conn != nil {

@@ -96,6 +96,8 @@ type State struct {
 	filters  trie[subscribers]
 	retained trie[Message]
 	marks    map[string]int // how many each user has
+	// ended has the hashed keys of the sessions that were ended for a reason, until their clients know.
+	ended map[uint64]bool
 	// ending has the filters of ended sessions that a crash would bring back: those whose end is in
 	// the next write, and in the current one.
 	ending [2]trie[struct{}]
