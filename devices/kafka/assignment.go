@@ -48,6 +48,7 @@ func (m *member) assign(ctx context.Context, assigned offsets) (offsets, error) 
 	if err != nil {
 		return nil, err
 	}
+	m.checkRepeats(t, commits)
 	a := &assignment{topic: t, inherited: commits, instance: m.mark.Instance, claim: claimOn(t.id) + rand.Text()}
 	a.member, a.generation = m.client.GroupMetadata()
 	if a.next, err = m.resume(ctx, t, commits, slices.Collect(maps.Keys(assigned[m.topic]))); err != nil {

@@ -313,3 +313,23 @@ func TestRevertedDiskIsReported(t *testing.T) {
 		n.Reported("gap", "partition 0, offsets 5 to 14")
 	}
 }
+
+func TestBatchThatAnotherNodeReadsAgainIsReported(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	b := startBroker(t)
+	b.Produce(numbers(0, 5)...)
+	dead := b.Node(true)
+	dead.Crash()
+	successor := b.Node(true).Start()
+	successor.Expect(numbers(0, 5))
+	successor.Stop()
+	for i := range 2 {
+		b.Produce("more")
+		dead.Start().Expect(append(numbers(0, 5), slices.Repeat([]string{"more"}, i+1)...))
+		dead.Stop()
+		dead.Reported("repeated", "partition 0, offset 4")
+	}
+	successor.Start().Expect(numbers(0, 5))
+	successor.Reported("repeated")
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -65,6 +66,23 @@ func (m *member) checkRollback(ctx context.Context, t *topic, commits map[int32]
 	next := m.mark
 	next.Restore, next.Batches = m.restoreID, max(batches, next.Batches)
 	return m.storeMark(ctx, next)
+}
+
+// checkRepeats records a warning if another member has taken over partitions whose last batch this
+// node had stored and not committed. That member cannot know of the batch.
+func (m *member) checkRepeats(t *topic, commits map[int32]commit) {
+	if committedBatches(commits, m.mark.Instance) >= m.mark.Batches || t.isForeign(m.mark.Claim) {
+		return
+	}
+	var ends []string
+	for _, p := range slices.Sorted(maps.Keys(m.mark.Positions)) {
+		if c, known := commits[p]; known && c.claim != m.mark.Claim && len(ends) < maxTracked {
+			ends = append(ends, fmt.Sprintf("partition %d, offset %d", p, m.mark.Positions[p].Offset-1))
+		}
+	}
+	if len(ends) > 0 {
+		m.batch.Repeated(m.topic, m.mark.Progress, strings.Join(ends, "; "))
+	}
 }
 
 // readSince describes what the group has read since the mark, or returns "" if it has not moved.

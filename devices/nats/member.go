@@ -39,6 +39,11 @@ type mark struct {
 
 	// Floor is a stream sequence up to which the group had stored everything.
 	Floor uint64 `json:"floor"`
+
+	// Received is the consumer sequence of the last delivery that this node knows of, and Alone the time
+	// since which it has seen no sign of another reader. Alone is 1 if there never was one.
+	Received uint64     `json:"received"`
+	Alone    model.Time `json:"alone"`
 }
 
 // member is one run of a device in its group. It stores a batch, and waits until the server confirms the
@@ -104,7 +109,9 @@ func (m *member) restore(ctx context.Context, from devices.EventRecorder) (err e
 		return err
 	}
 	m.mark.Steps = nil
-	m.checkRollback(m.lastRestore.ID(ctx))
+	restore := m.lastRestore.ID(ctx)
+	m.checkAlone(restore != "" && restore != m.mark.Restore)
+	m.checkRollback(restore)
 	m.checkAbsence()
 	return m.batch.Store(ctx, m.mark)
 }
@@ -139,6 +146,7 @@ func (m *member) storeMessages(ctx context.Context, messages []message) error {
 		return nil
 	}
 	m.checkDeliveries(messages)
+	m.noteReceived(messages)
 	slices.SortFunc(messages, func(a, b message) int { return cmp.Compare(a.at.Stream, b.at.Stream) })
 	messages = slices.CompactFunc(messages, func(a, b message) bool { return a.at.Stream == b.at.Stream })
 	defer m.keepInProgress(messages)()

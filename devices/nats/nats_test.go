@@ -2,6 +2,7 @@ package nats
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -256,4 +257,64 @@ func TestRestoreNamesTheSequences(t *testing.T) {
 	b.Produce("more")
 	n.Start().Await("records", 1)
 	n.Reported("gap", "sequence 6 to 10")
+}
+
+func TestRevertedOnlyReaderIsReported(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	b := startBroker(t, jetstream.StreamConfig{})
+	n := b.Node(false)
+	consumertest.RollBack(b, n)
+	for range 2 {
+		b.Produce("more")
+		n.Start().Await("records", 1)
+		n.Stop()
+		n.Reported("gap", "moved on to sequence 15 without this node")
+	}
+}
+
+func TestNodesThatTakeTurnsReportNoGap(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	b := startBroker(t, jetstream.StreamConfig{})
+	nodes := []*consumertest.Node{b.Node(false).Start(), b.Node(false).Start()}
+	waittest.Until(t, "each has read between the other's batches", func() bool {
+		b.Produce("early")
+		return !slices.ContainsFunc(nodes, func(n *consumertest.Node) bool {
+			stored, _ := consumer.LoadMark[mark](t.Context(), n)
+			return stored.Alone <= 1
+		})
+	})
+	for _, n := range nodes {
+		n.Await("lag", 0)
+		n.Stop()
+	}
+	for i := range 4 {
+		b.Produce("turn")
+		n := nodes[i%2].Start()
+		n.Await("records", 1)
+		n.Stop()
+		n.Reported("gap")
+	}
+}
+
+func TestDeletionBeforeARedeliveryIsReportedByTheOnlyReader(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	b := startBroker(t, jetstream.StreamConfig{})
+	b.Produce("stored")
+	n := b.Node(false).Start()
+	n.Await("records", 1)
+	n.Stop()
+
+	// This pull stands for the one after which the node has crashed.
+	b.Produce("lost")
+	group, err := b.stream.Consumer(t.Context(), "banyan")
+	must(t, err)
+	_, err = group.Next()
+	must(t, err)
+	b.Expire()
+	b.Produce("more")
+	n.Start().Await("records", 1)
+	n.Reported("gap", "messages were deleted before they were stored")
 }

@@ -2,6 +2,7 @@ package consumer
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"banyan/model"
@@ -27,6 +28,11 @@ type Progress struct {
 
 // Advance notes that a batch is being stored.
 func (p *Progress) Advance() { p.Stored = model.TimeOf(time.Now()) }
+
+// Repeated adds a warning that the group reads the last batch of a mark again. where locates its end.
+func (b *Batch) Repeated(source string, last Progress, where string) {
+	b.append(warning(eventRepeated, fmt.Sprintf("%s: the batch that this node stored at %s was never confirmed, so the group stores it again. It ends at %s", source, last.Stored, where)))
+}
 
 // RolledBack adds a warning that the node has gone back to a mark. from says what to read again.
 func (b *Batch) RolledBack(source string, to Progress, from string) {

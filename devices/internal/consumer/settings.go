@@ -66,6 +66,7 @@ const (
 	eventMessage     = "message"
 	eventQuarantined = quarantine.EventName
 	eventGap         = "gap"
+	eventRepeated    = "repeated"
 )
 
 // Events are the event types of both drivers.
@@ -74,4 +75,5 @@ var Events = []model.EventType{
 	{Name: "log", Description: "A JSON record without a name of its own."},
 	{Name: eventQuarantined, Description: "A record that could not be decoded, with its bytes."},
 	{Name: eventGap, Description: "The broker has deleted or lost records, or this node was restored to an earlier state."},
+	{Name: eventRepeated, Description: "This node has failed before it could confirm its last batch, so those records are stored twice."},
 }

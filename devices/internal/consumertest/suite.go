@@ -51,6 +51,7 @@ func crash(_ *testing.T, b Broker) {
 	n.Crash()
 	n.Start().Expect(Numbers(0, several))
 	n.Reported("gap")
+	n.Reported("repeated")
 }
 
 func takeover(t *testing.T, b Broker) {
