@@ -28,7 +28,9 @@ func declaration(kind string) *model.Schema {
 		s.Traits.Summaries = []string{"problems"}
 	case "devices":
 		s.Traits.Summaries = []string{"devices"}
-		s.Traits.Counts = func(kind string) bool { return kind == "ping" }
+		s.Traits.Counts = func(kind *model.Schema) bool { return kind.Kind == "ping" }
+	case "ping":
+		s.Traits.Status = model.ByDeviceState
 	case "webhook":
 		s.Traits.Sends, s.Traits.Displays = model.SendsNotifications, model.ShowsState
 		s.Variables = []model.Variable{{Name: "state", Type: model.TypeString}, {Name: "detail", Type: model.TypeString}}

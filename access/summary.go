@@ -109,7 +109,7 @@ func (s *Selection) HidesSummaries(path model.Path, kind string) bool {
 
 func (s *Selection) hidesSummaries(e *Entity) bool {
 	return slices.ContainsFunc(s.parts, func(p *part) bool {
-		if e.Kind != KindAlert && p.mayOmitBelow(&e.summaryOf.Traits) {
+		if e.Kind != KindAlert && p.mayOmitBelow(&e.summaryOf.Traits, s.Declared) {
 			return true
 		}
 		return !p.whole && p.rules.onWhole(e.summarized()).right == model.RightNone
@@ -117,10 +117,10 @@ func (s *Selection) hidesSummaries(e *Entity) bool {
 }
 
 // mayOmitBelow reports whether the export's kinds can leave out what the summaries of a kind are about.
-func (p *part) mayOmitBelow(of *model.Traits) bool {
+func (p *part) mayOmitBelow(of *model.Traits, declared model.Declarations) bool {
 	for omitted := range p.except {
 		alwaysCounted := omitted == "folder" || model.IsPart(omitted)
-		if alwaysCounted || of.Counts != nil && of.Counts(omitted) {
+		if alwaysCounted || of.Counts != nil && of.Counts(declared(omitted)) {
 			return true
 		}
 	}

@@ -80,3 +80,15 @@ func TestExceptedKindsHideOnlyTheSummariesAboutThem(t *testing.T) {
 		}
 	}
 }
+
+func TestUnknownKindKeepsItsValuesUnlessSomethingBelowItMayBeLeftOut(t *testing.T) {
+	for except, want := range map[string]bool{KindAlert: false, "report": false, "ping": true, "folder": true, "of-a-later-release": true} {
+		s, err := NewSelection(Export{Name: "e", Right: model.RightView, Paths: []model.Pattern{model.Everything}, ExceptKinds: []string{except}}, Areas{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := s.In(subjectMap{}).HidesSummaries(model.MustPath("/devices/new"), "of-a-later-release"); got != want {
+			t.Errorf("except %s, its values are hidden: %v", except, got)
+		}
+	}
+}

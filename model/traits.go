@@ -28,7 +28,7 @@ type Traits struct {
 	OptionalParts bool
 	// Counts reports whether the summaries may be about contexts of a kind, other than folders and
 	// parts of devices. It may be nil.
-	Counts func(kind string) bool
+	Counts func(kind *Schema) bool
 	// Quoting are the entries whose text may quote an address, such as an error. Displays do not see them.
 	Quoting []string
 
@@ -144,9 +144,13 @@ var (
 	// unknown stands for the kinds of a later release. Each answer is the one that is safe if it is wrong.
 	unknown = &Schema{Traits: Traits{
 		Status: ByServiceState, Sends: SendsData, Stops: "whatever it does stops", Tenants: Refused, Displays: ShowsState,
-		Undo: "this version does not know its kind", Counts: func(string) bool { return true },
+		Undo: "this version does not know its kind", Counts: mayLieAnywhere,
 	}}
 )
+
+// mayLieAnywhere reports whether contexts of a kind can lie below one of any other kind. Devices can, and
+// so may those of an undeclared kind, whose stand-in has no name. The rest have their own folders.
+func mayLieAnywhere(kind *Schema) bool { return kind.Kind == "" || kind.Traits.Status == ByDeviceState }
 
 // IsPart reports whether a kind is that of a part, such as snmp.interfaces. Only those have a dot.
 func IsPart(kind string) bool { return strings.Contains(kind, ".") }

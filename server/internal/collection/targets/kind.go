@@ -37,7 +37,7 @@ var schema = model.Schema{
 	Traits: model.Traits{
 		Status: model.ByServiceState, Sends: model.SendsNothing, Stops: "its targets are no longer monitored",
 		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed,
-		Summaries: []string{"detail"}, Counts: func(kind string) bool { return kind == prometheus.Kind },
+		Summaries: []string{"detail"}, Counts: func(kind *model.Schema) bool { return kind.Kind == prometheus.Kind },
 	},
 	Form: model.Form{
 		{Setting: "static_configs", Basic: true, Syntax: model.SyntaxLines, Example: "- targets: [web1:9100, web2:9100]"},
