@@ -24,7 +24,8 @@ func (q *quietRun) expectNoDoubt(node string, since time.Time, alerts ...string)
 		}
 	}
 	events, err = q.at(node).Events.Search(q.Context(), &apiv1.SearchRequest{Limit: 1})
-	if q.must(err); len(events.GetGaps()) > 0 {
+	q.must(err)
+	if len(events.GetGaps()) > 0 {
 		q.Errorf("%s has the gaps %v", node, events.GetGaps())
 	}
 
