@@ -12,7 +12,8 @@ func TestExportWithoutAKindOfDeviceLacksTheCounts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	counts := makeNode(t, "hq").kinds.Declared("devices").Traits.Counts
+	kinds := makeNode(t, "hq").kinds
+	counts := func(kind string) bool { return kinds.Declared("devices").Traits.Counts(kinds.Declared(kind)) }
 	for _, d := range drivers {
 		if kind := d.Schema().Kind; !counts(kind) {
 			t.Errorf("/devices would count hidden devices of the kind %s", kind)

@@ -5,6 +5,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/push"
+	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"
 
@@ -15,8 +16,8 @@ import (
 func (h *Hub) Module() controller.Module {
 	folder := &folderController{hub: h, discovery: &h.discovery}
 	schema := DevicesSchema
-	schema.Traits.Counts = func(kind string) bool {
-		declared, known := h.kinds[kind]
+	schema.Traits.Counts = func(kind *model.Schema) bool {
+		declared, known := h.kinds[kind.Kind]
 		return !known || declared.Folder == controller.DevicesPath
 	}
 	m := controller.Module{
