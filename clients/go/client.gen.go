@@ -1959,7 +1959,7 @@ type EventGap struct {
 	// Examples: /sites/berlin/devices/syslog
 	Path string `json:"path"`
 
-	// Reason files (missing or damaged), restore, restart, crash, failover, or clock (its events may be misdated).
+	// Reason files (missing or damaged), restore, restart, crash, failover, clock (its events may be misdated), or late (a rule could not count late events).
 	//
 	// Examples: restart
 	Reason string `json:"reason"`

@@ -2102,7 +2102,7 @@ export interface components {
              */
             path: string;
             /**
-             * @description files (missing or damaged), restore, restart, crash, failover, or clock (its events may be misdated).
+             * @description files (missing or damaged), restore, restart, crash, failover, clock (its events may be misdated), or late (a rule could not count late events).
              * @example restart
              */
             reason: string;

@@ -1753,7 +1753,7 @@ components:
             - /sites/berlin/devices/syslog
           type: string
         reason:
-          description: files (missing or damaged), restore, restart, crash, failover, or clock (its events may be misdated).
+          description: files (missing or damaged), restore, restart, crash, failover, clock (its events may be misdated), or late (a rule could not count late events).
           examples:
             - restart
           type: string
