@@ -303,6 +303,20 @@ func TestHandoverNeedsRightsAndSecrets(t *testing.T) {
 	})
 }
 
+func TestOldPathOfAHandedOverDeviceStaysHidden(t *testing.T) {
+	needs.Time(t)
+	inSiteNetwork(t, func(n *alertNetwork) {
+		const from, to = "/north/sites/berlin/devices/vault", "/north/sites/kiel/devices/vault"
+		n.create("berlin", "/devices/vault", "simulator")
+		const columns = `[{"name": "pattern", "type": "string"}, {"name": "right", "type": "string"}]`
+		n.set("hq", "/users/partial:rules", `{"columns": `+columns+`, "rows": [["`+from+`/**", "none"], ["/**", "view"]]}`)
+		time.Sleep(10 * time.Second)
+
+		n.handOver("hq", &apiv1.HandOverRequest{Path: from, To: to})
+		n.contains("the rules", fmt.Sprint(n.get("hq", "/users/partial:rules")), from+"/** none", to+"/** none")
+	})
+}
+
 func TestParentOfAHiddenDeviceIsNotHandedOver(t *testing.T) {
 	needs.Time(t)
 	inSiteNetwork(t, func(n *alertNetwork) {

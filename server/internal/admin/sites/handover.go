@@ -40,7 +40,8 @@ func (s *Service) HandOver(ctx context.Context, q *apiv1.HandOverRequest) (*apiv
 		return nil, err
 	}
 
-	h := &handover{Service: s, who: auth.CallerOf(ctx).Principal, q: q, move: &references.Move{From: from, To: to, Recreates: true}, batch: batchid.New(batchid.Handover)}
+	move := &references.Move{From: from, To: to, Recreates: true, LeavesPast: true} // incidents go on quoting the old path
+	h := &handover{Service: s, who: auth.CallerOf(ctx).Principal, q: q, move: move, batch: batchid.New(batchid.Handover)}
 	if err := h.plan(ctx); err != nil {
 		return nil, s.auditIfDenied(ctx, opHandOver, from, err)
 	}

@@ -41,3 +41,25 @@ func TestEntriesStayHiddenWhenTheirRuleFollowsAMove(t *testing.T) {
 		plumber.Refused(model.KindNotFound, "").Read("/incidents/a/" + name + ":about")
 	}
 }
+
+func TestAlertsStayHiddenWhenTheirRuleFollowsAMove(t *testing.T) {
+	alert := model.Schema{
+		Kind: access.KindOpenAlert, Description: "An alert.", Traits: controller.FolderSchema.Traits,
+		Settings: []model.Setting{model.TextOption("state", model.Plain, "Its record.")},
+	}
+	n := moduletest.Start(t, func(*moduletest.Node) []controller.Module {
+		return []controller.Module{{Name: "alerts", Kinds: []controller.Declaration{{Schema: alert, Kind: controller.Kind{Controller: controller.Folders{}}}}}}
+	})
+	n.Admin().Create("/devices/vault", "folder")
+	const ofVault, ofPump = "/alerts/wet/devices/vault/1", "/alerts/wet/devices/pump/1"
+	n.Admin().Create(ofVault, alert.Kind, `state={"definition":"/alerts/wet","path":"/devices/vault"}`)
+	n.Admin().Create(ofPump, alert.Kind, `state={"definition":"/alerts/wet","path":"/devices/pump"}`)
+	plumber := n.AddUser("plumber", "/devices/vault/**,none", "/**,view")
+
+	n.Admin().Execute(router.Request{Op: controller.OpApply, Edits: []router.Edit{
+		{Op: controller.OpMove, Path: model.MustPath("/devices/vault"), To: model.MustPath("/devices/safe"), Rights: true},
+	}})
+	plumber.Read(ofPump + ":state")
+	n.Admin().Read(ofVault + ":state")
+	plumber.Refused(model.KindNotFound, "").Read(ofVault + ":state")
+}

@@ -102,7 +102,7 @@ func (b *batch) rewriteAfterMove(ctx context.Context) []references.Note {
 	return f.notes
 }
 
-// anticipate keeps the incidents hidden that a rewritten access rule or export has hidden by the old path.
+// anticipate keeps the alerts and incidents hidden that a rewritten access rule or export has hidden by the old path.
 func (f *rewriter) anticipate() (cancel func()) {
 	grants := func(c tree.Context) bool { return f.rewritten[c.Path] && f.declared(&c).Means(model.HoldsGrants) }
 	if f.moved.Recreates || !slices.ContainsFunc(f.examined, grants) {

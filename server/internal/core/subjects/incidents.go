@@ -94,9 +94,9 @@ func (a About) Subject(kind string, root model.Path) *access.Subject {
 	return s
 }
 
-// Anticipate makes the incidents and entries that quote something that moves also depend on its new
-// path, until they next change. Call it before access rules follow a move, since an incident's owner rewrites
-// its paths only afterwards. cancel takes it back.
+// Anticipate makes the alerts, incidents and entries about something that moves also depend on its new
+// path, until they next change. Call it before access rules follow a move, since their owner rewrites
+// their paths only afterwards. cancel takes it back.
 func (x *Index) Anticipate(to func(model.Path) (model.Path, bool)) (cancel func()) {
 	if x == nil {
 		return func() {}
@@ -105,9 +105,9 @@ func (x *Index) Anticipate(to func(model.Path) (model.Path, bool)) (cancel func(
 	defer x.mu.Unlock()
 	replaced := map[model.Path][2]*entry{}
 	for path, old := range x.entries {
-		if moved := movedQuotes(old.Quotes, to); len(moved) > 0 {
+		if quotes, named := movedQuotes(old.Quotes, to), movedSubjects(&old.Subject, to); len(quotes)+len(named) > 0 {
 			e := *old
-			e.Quotes = slices.Concat(old.Quotes, moved)
+			e.Quotes, e.Named = slices.Concat(old.Quotes, quotes), slices.Concat(old.Named, named)
 			x.entries[path], replaced[path] = &e, [2]*entry{old, &e}
 		}
 	}
@@ -121,6 +121,19 @@ func (x *Index) Anticipate(to func(model.Path) (model.Path, bool)) (cancel func(
 			}
 		}
 	}
+}
+
+// movedSubjects returns the new paths of what an open alert is about or names.
+func movedSubjects(s *access.Subject, to func(model.Path) (model.Path, bool)) (moved []model.Path) {
+	if s.Kind != access.KindOpenAlert {
+		return nil
+	}
+	for _, path := range slices.Concat([]model.Path{s.Path}, s.Named) {
+		if now, moves := to(path); moves {
+			moved = append(moved, now)
+		}
+	}
+	return moved
 }
 
 // movedQuotes returns copies, with the new paths, of the quotes that name something that moves.
