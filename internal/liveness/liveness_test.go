@@ -261,3 +261,29 @@ func TestHealthySensorsAreNotOverdue(t *testing.T) {
 		}
 	}
 }
+
+func TestMessagesThatArriveSeveralTimesKeepTheirRhythm(t *testing.T) {
+	for name, c := range map[string]struct {
+		gap       time.Duration
+		copies    int
+		unchanged bool
+	}{
+		"twice":                 {20 * time.Second, 2, false},
+		"three times":           {20 * time.Second, 3, false},
+		"a constant, very fast": {100 * time.Millisecond, 1, true},
+	} {
+		v := Value{Rhythm: &Rhythm{Numeric: true}}
+		for range time.Hour / c.gap {
+			v.Pass(c.gap, Alive)
+			v.Report(c.unchanged)
+			for range c.copies - 1 {
+				v.Pass(time.Millisecond, Alive)
+				v.Report(true)
+			}
+		}
+		v.Pass(time.Hour, Alive)
+		if !v.IsOverdue() {
+			t.Errorf("%s: it is not overdue after an hour; the period is %s", name, v.Rhythm.Period())
+		}
+	}
+}

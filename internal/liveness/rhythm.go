@@ -25,7 +25,7 @@ const (
 	// shortestNight keeps a nightly pause from being mistaken for the period of a sensor that has a
 	// shorter one.
 	shortestNight = 4 * time.Hour
-	// minRepeatGap keeps a message that was delivered twice from counting as a repeated reading.
+	// minRepeatGap keeps a message that was delivered twice from counting as a second report.
 	minRepeatGap = 500 * time.Millisecond
 
 	// A rhythm is steady once it has lasted for minSteady, and for one part in steadyShare of the time.
@@ -44,6 +44,8 @@ type Rhythm struct {
 	Gaps    [buckets]uint16 `json:"gaps"`
 	Reports int             `json:"reports,omitempty"` // the sum of Gaps
 	Repeats int             `json:"repeats,omitempty"` // reports of an unchanged value
+
+	sinceCounted time.Duration // the gaps of the duplicates since the last report that counted
 }
 
 // edgeOf returns the upper bound of a bucket.
@@ -59,9 +61,13 @@ func bucketOf(gap time.Duration) int {
 }
 
 func (r *Rhythm) add(gap time.Duration, unchanged bool) {
-	r.Gaps[bucketOf(gap)]++
+	if r.sinceCounted += gap; unchanged && r.sinceCounted < minRepeatGap {
+		return
+	}
+	r.Gaps[bucketOf(r.sinceCounted)]++
+	r.sinceCounted = 0
 	r.Reports++
-	if unchanged && gap >= minRepeatGap {
+	if unchanged {
 		r.Repeats++
 	}
 	if r.Reports < maxReports {
