@@ -155,6 +155,9 @@ func (h *History) fileProblems() (found []doctor.Finding) {
 	if len(files.Damaged) > 0 {
 		found = append(found, warning(remedy, "%s", archive.DamageText(files.Damaged)))
 	}
+	if files.Unreadable {
+		found = append(found, warning("check the disk; `banyan history delete` removes the range that cannot be read", "a read has found damaged samples in history.db"))
+	}
 	if h.cfg.MemberDamage != nil {
 		found = append(found, h.cfg.MemberDamage()...)
 	}

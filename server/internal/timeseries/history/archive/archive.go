@@ -115,7 +115,8 @@ type Archive struct {
 	cursorLog cursorLog
 	segments  segmentState
 
-	opened atomic.Pointer[disk.DB] // db, for readers that do not take the disk lock
+	damagedAt atomic.Int64            // when a read last failed on a damaged block, in milliseconds
+	opened    atomic.Pointer[disk.DB] // db, for readers that do not take the disk lock
 	// segmented is set once the file's format has segments and a delta-encoded journal.
 	segmented atomic.Bool
 	// firstCompaction is set during the first compaction since the start, when only some series may
@@ -267,6 +268,7 @@ func (a *Archive) Run(ctx context.Context) error {
 	a.report(ctx, a.withDisk(ctx, false, func() error { return nil }))
 	var recording sync.WaitGroup
 	recording.Go(func() { a.recorder.run(ctx) })
+	recording.Go(func() { a.recorder.watchStalls(ctx) })
 	a.maintain(ctx)
 	recording.Wait()
 	ctx = context.WithoutCancel(ctx)

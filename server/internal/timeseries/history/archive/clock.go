@@ -17,7 +17,7 @@ func (r *recorder) handleClockJump() {
 	var ended []*series
 	if !to.Equal(r.jumped) {
 		r.jumped = to
-		ended = r.endAll(from.UnixMilli(), to.UnixMilli())
+		ended = r.endAll(from.UnixMilli(), to.UnixMilli(), GapClock)
 	}
 	r.setBack.observe(now, setBack)
 
@@ -30,8 +30,8 @@ func (r *recorder) handleClockJump() {
 	r.resumeAfterGaps(now)
 }
 
-// endAll writes the gaps for a jump, and returns the series that have no sample from after it.
-func (r *recorder) endAll(from, to int64) (ended []*series) {
+// endAll writes the gaps for a jump or a stall, and returns the series that have no sample from after it.
+func (r *recorder) endAll(from, to int64, reason uint16) (ended []*series) {
 	r.started, r.through = min(r.started, to), to
 	for _, s := range r.series {
 		if !s.isLive() {
@@ -47,7 +47,7 @@ func (r *recorder) endAll(from, to int64) (ended []*series) {
 			end = max(end, s.last.Time+1)
 			ended = append(ended, s)
 		}
-		r.buffer(s, Point{Time: end, Code: GapClock})
+		r.buffer(s, Point{Time: end, Code: reason})
 	}
 
 	r.setBack.endStretches()

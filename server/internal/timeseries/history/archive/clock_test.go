@@ -32,6 +32,15 @@ func TestNoValueHoldsThroughAJump(t *testing.T) {
 	r.expect(want)
 }
 
+func TestNoValueHoldsThroughAStall(t *testing.T) {
+	r := newRig(t)
+	r.number(1000, 1)
+	r.recorder.stalled.Store(&stall{r.clock.Add(1000), r.clock.Add(Hour)})
+	r.recorder.drain()
+	r.number(1000, 2)
+	r.expect("[1 node-stopped 1 2]")
+}
+
 func TestValueHoldsAgainOnceTheClockHasPassedItsGap(t *testing.T) {
 	r := newRig(t)
 	r.number(1000, 1)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"banyan/server/internal/timeseries/history/archive/codec"
 	"banyan/server/internal/timeseries/history/archive/disk"
 )
 
@@ -32,7 +33,11 @@ func (a *Archive) withViews(ctx context.Context, keys []Key, work func([]disk.Vi
 			}
 		}
 		a.mu.Unlock()
-		return work(views)
+		err := work(views)
+		if errors.Is(err, codec.ErrDamaged) {
+			a.damagedAt.Store(a.now())
+		}
+		return err
 	}
 	for db, tries := a.opened.Load(), 0; db != nil && tries < 2; tries++ {
 		a.mu.Lock()

@@ -30,6 +30,8 @@ type recorder struct {
 	resume atomic.Uint64 // the ring's head at the first change of the tree since the last round
 	binder
 
+	stalled atomic.Pointer[stall] // one that the recorder has yet to mark
+
 	started     int64
 	unread      uint64  // position of the first sample that was not recorded yet
 	through     int64   // publication time of the last sample that was read in order
@@ -113,6 +115,7 @@ func (r *recorder) shed(ctx context.Context) {
 func (r *recorder) drain() bool {
 	r.unread = r.reader.Position()
 	r.handleClockJump()
+	r.handleStall()
 	r.syncBindings()
 	rate := float64(r.applied.MaxRate)
 	r.credit = min(r.credit+time.Since(r.refilled).Seconds()*rate, burstSeconds*rate)

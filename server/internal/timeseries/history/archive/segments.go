@@ -163,6 +163,8 @@ type FileProblems struct {
 	Damaged []string
 	// Unknown is how many files were set aside, because the database does not know them.
 	Unknown int
+	// Unreadable means that a read has failed on a damaged block of the database within a day.
+	Unreadable bool
 }
 
 // DamageText describes missing or damaged files by their names. It is empty if there are none.
@@ -177,7 +179,8 @@ func DamageText(files []string) string {
 // FileProblems returns what has been found so far.
 func (a *Archive) FileProblems() FileProblems {
 	entries, _ := os.ReadDir(disk.AsideDir(a.cfg.File)) // it rarely exists
-	p := FileProblems{Unknown: len(entries)}
+	damagedAt := a.damagedAt.Load()
+	p := FileProblems{Unknown: len(entries), Unreadable: damagedAt != 0 && a.now()-damagedAt < Day}
 
 	if db := a.opened.Load(); db != nil {
 		for id, found := range db.Damaged() {
