@@ -197,3 +197,23 @@ func TestDamagedNameOfAForeignUserLiftsNoRestriction(t *testing.T) {
 		t.Error("the user is no longer restricted")
 	}
 }
+
+func TestDamageShowsAboveAndIsRepairedAlone(t *testing.T) {
+	t.Parallel()
+	hq, site := makeNode(t, "hq"), makeNode(t, "site")
+	linkUp(site, hq, "site", "/site", "view")
+	createFromText(t, site.Node, "/alerts/hot", "alert", "watch=/system:commits", "when=value < 0")
+	createFromText(t, site.Node, "/history/short", "history-policy", "paths=/devices/**", "interval=1m")
+	hq.waits("/site/alerts/hot:enabled", is("true good"))
+
+	site.stop()
+	site.damageSettings("/alerts/hot", "when")
+	site.damageSettings("/history/short", "interval")
+	site.start("site")
+	hq.waits("/site/alerts/hot:enabled", is("false good"))
+
+	site.set("/history/short", "interval", model.Duration(time.Minute))
+	site.set("/alerts/hot", "when", model.String("value < 0"))
+	hq.waits("/site/alerts/hot:enabled", is("true good"))
+	site.waits("/history/short:paths", is("/devices/** good"))
+}

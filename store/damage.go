@@ -16,6 +16,8 @@ type Damage struct {
 	ID       model.ContextID
 	Path     model.Path
 	Settings []string // sorted; may include DamagedPath and DamagedTags
+
+	stored []model.Value // by the schema's index, as they were before the quarantine
 }
 
 const selectSettings = "SELECT context, name, sealed, value FROM settings"
@@ -81,6 +83,7 @@ func (s *Store) Quarantine(disable func(put *tree.Put, damaged []string)) {
 
 func (s *Store) disable(put *tree.Put, d *Damage) {
 	if disable := s.quarantine.Load(); disable != nil {
+		d.stored = slices.Clone(put.Settings)
 		(*disable)(put, d.Settings)
 	}
 }
@@ -92,6 +95,24 @@ func (s *Store) Damaged() map[model.ContextID]Damage {
 		return *all
 	}
 	return nil
+}
+
+// AsStored returns a context whose intact settings have their stored values, instead of those of its
+// quarantine. A repair is validated against those.
+func (s *Store) AsStored(c *tree.Context) *tree.Context {
+	d := s.Damaged()[c.ID]
+	if d.Settings == nil {
+		return c
+	}
+	stored := *c
+	stored.Settings = make([]model.Value, len(c.Schema.Settings))
+	copy(stored.Settings, d.stored)
+	for i := range c.Settings {
+		if slices.Contains(d.Settings, c.Schema.Settings[i].Name) {
+			stored.Settings[i] = c.Settings[i]
+		}
+	}
+	return &stored
 }
 
 // CheckSetting returns an error if a setting is among the Damaged. The empty name asks about all of a context.

@@ -185,10 +185,10 @@ func (t *Transaction) read(o *op) (tree.Put, error) {
 	}
 
 	d := check.finish(&put)
-	t.noteDamage(d)
 	if d.Settings != nil {
 		t.store.disable(&put, &d)
 	}
+	t.noteDamage(d)
 	return put, nil
 }
 

@@ -25,6 +25,7 @@ func (s *Store) Own(ctx context.Context) ([]tree.Put, error) {
 	for i := 0; i < len(puts) && len(damaged) > 0; i++ {
 		if d, is := damaged[puts[i].ID]; is {
 			s.disable(&puts[i], &d)
+			damaged[d.ID] = d
 		}
 	}
 	s.damaged.Store(&damaged)

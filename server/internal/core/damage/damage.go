@@ -49,6 +49,9 @@ func Module(env controller.Env, decider func() *access.Decider) controller.Modul
 func (s *service) run(ctx context.Context) error {
 	for _, d := range s.env.Store.Damaged() {
 		s.env.Log.Error("stored settings are damaged, so their context is disabled", "path", d.Path, "settings", d.Settings)
+		if err := s.announce(ctx, d); err != nil && ctx.Err() == nil {
+			s.env.Log.Warn("other nodes may still show a damaged context as it was", "path", d.Path, "error", err)
+		}
 	}
 	ticker := time.NewTicker(verifyEvery)
 	defer ticker.Stop()
@@ -66,6 +69,17 @@ func (s *service) run(ctx context.Context) error {
 			return nil
 		}
 	}
+}
+
+// announce gives a quarantined context a new revision. Mirrors would otherwise keep what it was.
+func (s *service) announce(ctx context.Context, d store.Damage) error {
+	c, exists := s.env.Tree.Lookup(d.Path)
+	if !exists || c.ID != d.ID {
+		return nil
+	}
+	set := store.Set{Target: controller.Target(&c), Expected: c.Version, Schema: c.Schema}
+	_, err := s.env.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: []store.Change{set}})
+	return err
 }
 
 // summary names no context, because /system is visible to users who may not see it.

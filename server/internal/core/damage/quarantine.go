@@ -31,7 +31,7 @@ var Switches = map[string]map[string]model.Value{
 	"history-copy":         {"paths": unreadable},
 	"history-policy":       {"paths": unreadable},
 	"history-unit":         {"paths": unreadable},
-	"meter-type":           {"paths": unreadable},
+	"meter-type":           {"meter_type": unreadable}, // so that reports mark its meters
 	"prometheus-targets":   {"static_configs": unreadable},
 	"remote-write":         {"paths": unreadable},
 }

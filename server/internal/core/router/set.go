@@ -88,7 +88,7 @@ func (r *Router) SetSetting(ctx context.Context, who access.Principal, q *Reques
 // proposeSet validates new settings of a local context. Rights and types have been checked.
 func (r *Router) proposeSet(ctx context.Context, who access.Principal, c *tree.Context, settings []model.Argument) (*controller.Proposal, error) {
 	p := r.proposal(who, controller.OpSet, c.Path)
-	p.At = c
+	p.At = r.Commits.Store.AsStored(c)
 	p.Schema = c.Schema
 	p.Settings = slices.Clone(settings)
 	if err := isolation.Admit(p, r.Kinds); err != nil {
