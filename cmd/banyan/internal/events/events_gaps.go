@@ -23,7 +23,7 @@ files that you have deleted on purpose, run "banyan call /events:discard_lost".`
 		Example: "  banyan events gaps",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return listOfLog(c, cmd, log, "gaps", "gaps", "nothing is lost", "node", "mount", "events", "critical", "error", "warning", "after", "before", "reason", "receiver")
+			return listOfLog(c, cmd, log, "gaps", "gaps", "nothing is lost at this node; a search names the gaps of mounted nodes", "node", "mount", "events", "critical", "error", "warning", "after", "before", "reason", "receiver")
 		},
 	}
 	addLogFlag(cmd, &log)
