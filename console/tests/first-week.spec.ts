@@ -235,6 +235,7 @@ test('undo a setting, and get a removed device back', async () => {
   expect(await net.at('depot', 'get', '/devices/shop:poll_interval')).toMatch(/^1s/);
 
   await net.at('hq', 'remove', '/sites/depot/devices/harbour', '--below');
-  await task(view('Devices'), tab('Recently removed'), press('Restore…'), confirm('Restore'));
+  await task(view('Devices'), tab('Recently removed'), press('Restore…'), confirm('Restore 2'));
   expect(await net.at('depot', 'ls', '/devices')).toContain('harbour');
+  expect(await net.at('depot', 'ls', '/checks')).toContain('device-down-harbour');
 });

@@ -33,7 +33,7 @@
   /** A start that is left as it is means now, however long the dialog has been open. */
   const opened = toLocalInput(clock.read());
   let from = $state(opened);
-  const excuses = $derived(from !== opened && fromLocalInput(from) < clock.now);
+  const excuses = $derived(length === 'planned' && from !== opened && fromLocalInput(from) < clock.now);
   let until = $state(toLocalInput(clock.read() + 2 * HOUR));
   let comment = $state('');
   let outcomes = $state.raw<Outcome[]>();
@@ -73,7 +73,7 @@
 <Dialog
   help="form/maintenance"
   title="Maintenance for {subject}"
-  submit={typeof length === 'number' ? 'Start maintenance' : 'Plan maintenance'}
+  submit={typeof length === 'number' ? 'Start maintenance' : excuses ? 'Excuse this time' : 'Plan maintenance'}
   onsubmit={outcomes ? undefined : submit}
   disabled={!sites.value || possible.length === 0}
   wide
@@ -126,7 +126,14 @@
         {#if excuses}This excuses past time. Availability reports will show that you did, when and why.{/if}
       </p>
     {/if}
-    <label class="field"><span>Reason</span><input class="input" placeholder="Optional" bind:value={comment} /></label>
+    <label class="field">
+      <span>Reason</span><input
+        class="input"
+        placeholder={excuses ? '' : 'Optional'}
+        required={excuses}
+        bind:value={comment}
+      />
+    </label>
     <Loaded from={sites}>
       {#if possible.length}
         <p class="soft">

@@ -42,8 +42,10 @@
           (a.variable ? a.variable === alert.variable : a.message === alert.message),
       ),
   );
-  const readings = new Readings(() => (alert?.variable ? [`${alert.path}:${alert.variable}`] : []));
-  const reading = $derived(alert?.variable ? readings.get(alert.path, alert.variable) : undefined);
+  /** Another device may now be at the path of a removed one. */
+  const variable = $derived(alert?.removed ? undefined : alert?.variable);
+  const readings = new Readings(() => (alert && variable ? [`${alert.path}:${variable}`] : []));
+  const reading = $derived(alert && variable ? readings.get(alert.path, variable) : undefined);
   const action = new Action();
   /** Folded at first, so that no Undo button competes with Acknowledge. */
   let showsChanges = $state(false);
@@ -72,7 +74,11 @@
         {#if !isDrill(id)}<OfAlert id={alert.id} {current} />{/if}
         <dl class="facts">
           <dt>Where</dt>
-          <dd>{shownLabel(alert.path, alert.label) || labelOf(alert.path)} at {sites.titleOf(alert.node)}</dd>
+          <dd>
+            {shownLabel(alert.path, alert.label) || labelOf(alert.path)} at {sites.titleOf(alert.node)}{alert.removed
+              ? ' (removed)'
+              : ''}
+          </dd>
           {#if reading}
             <dt>Value now</dt>
             <dd class="row">

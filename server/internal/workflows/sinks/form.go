@@ -15,7 +15,6 @@ var commonForm = model.Form{
 }
 
 var serverForm = model.Form{
-	{Setting: "address", Basic: true, Example: "data.example.org:5432"},
 	{Setting: "tls", Basic: true},
 	{Setting: "username", Basic: true, Example: "banyan"},
 	{Setting: "password", Basic: true},
@@ -24,16 +23,20 @@ var serverForm = model.Form{
 	{Setting: "key", Syntax: model.SyntaxLines},
 }
 
-var postgresForm = slices.Concat(serverForm, model.Form{
+func addressForm(port string) model.Form {
+	return model.Form{{Setting: "address", Basic: true, Example: "data.example.org:" + port}}
+}
+
+var postgresForm = slices.Concat(addressForm("5432"), serverForm, model.Form{
 	{Setting: "database", Basic: true},
 })
 
-var kafkaForm = slices.Concat(serverForm, model.Form{
+var kafkaForm = slices.Concat(addressForm("9092"), serverForm, model.Form{
 	{Setting: "topic", Basic: true},
 	{Setting: "mechanism", Choices: []string{"scram-sha-512", "scram-sha-256", "plain"}},
 })
 
-var natsForm = slices.Concat(serverForm, model.Form{
+var natsForm = slices.Concat(addressForm("4222"), serverForm, model.Form{
 	{Setting: "subject", Basic: true},
 	{Setting: "credentials", Syntax: model.SyntaxLines},
 })
