@@ -41,6 +41,11 @@ func historyBombs() []*Bomb {
 			Aims: []string{"HistoryChanges", "HistoryChange", "HistoryRevision"}, historyResponse: func(answer *linkv1.HistoryResponse) {
 				answer.Changes = &linkv1.HistoryChanges{Contexts: []*linkv1.HistoryChange{{}}, Revisions: slices.Repeat([]*linkv1.HistoryRevision{{}}, 100_000)}
 			}},
+		{Name: "too many declared units", Sends: "more declared units than a series may have", Asks: AskHistory,
+			Aims: []string{"DeclaredUnits", "DeclaredUnit"}, historyResponse: func(answer *linkv1.HistoryResponse) {
+				units := &linkv1.DeclaredUnits{Spans: slices.Repeat([]*linkv1.DeclaredUnit{{}}, 100_000)}
+				answer.Changes = &linkv1.HistoryChanges{Revisions: []*linkv1.HistoryRevision{{Units: units}}}
+			}},
 		{Name: "too many removed series", Sends: "more removed series than an answer may have", Asks: AskHistory,
 			Aims: []string{"RemovedResponse", "RemovedSeries"}, historyResponse: func(answer *linkv1.HistoryResponse) {
 				answer.Removed = &linkv1.RemovedResponse{Series: slices.Repeat([]*linkv1.RemovedSeries{{}}, 100_000)}
