@@ -44,7 +44,8 @@ func TestRevertWithMemoryIsNoticedAfterTheNumbersWerePassed(t *testing.T) {
 			w := berlin.join(t, m, 100*second)
 			later(berlin.node)
 			w.settle()
-			if berlin.join(t, m, 150*second); berlin.reverted != 0 {
+			berlin.join(t, m, 150*second)
+			if berlin.reverted != 0 {
 				t.Error("an ordinary reconnection counts as a revert")
 			}
 
@@ -54,7 +55,8 @@ func TestRevertWithMemoryIsNoticedAfterTheNumbersWerePassed(t *testing.T) {
 			want(t, hq, "/b/a:interval", "1s good")
 			want(t, hq, "/b/a:load", "1 good")
 			want(t, hq, "/b/b:interval", "1m0s good")
-			if snapshot.join(t, m, 300*second); snapshot.reverted != 1 {
+			snapshot.join(t, m, 300*second)
+			if snapshot.reverted != 1 {
 				t.Errorf("%d reverts were reported", snapshot.reverted)
 			}
 		})

@@ -122,7 +122,7 @@ func TestNativeHistogramsGiveWhatPrometheusDoes(t *testing.T) {
 		for _, text := range []string{"histogram_count(sum(rate(x[40s])))", "sum(histogram_sum(increase(x[40s])))", "count(x)"} {
 			compare(text, text, exact)
 		}
-		compare("sum(increase(x_count[40s]))", "histogram_count(sum(increase(x[40s])))", extrapolated)
+		compare("sum(increase(x_count[2m]))", "histogram_count(sum(increase(x[2m])))", extrapolated) // no window begins within the reset
 		compare("sum(x_count)", "histogram_count(sum(x))", exact)
 		compare("sum(x_sum)", "histogram_sum(sum(x))", exact)
 		compare(`sum(x_bucket{le="8.0"}) / sum(x_count)`, "histogram_fraction(0, 8, sum(x))", exact)

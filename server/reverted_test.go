@@ -39,7 +39,8 @@ func TestRevertedNodeBeginsAnEpochOnlyIfItsClockConfirmsIt(t *testing.T) {
 	sent, chain := first.tree.ChangeHead(), first.store.ChangeChain()
 
 	first.peers.Reverted.Store(true)
-	if time.Sleep(2 * revertedEvery); s.node.Load() != first {
+	time.Sleep(2 * revertedEvery)
+	if s.node.Load() != first {
 		t.Fatal("a consumer's claim has restarted the node")
 	}
 	off.Store(int64(time.Hour))

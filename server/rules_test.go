@@ -537,8 +537,14 @@ func TestFindingsThatLateEventsCannotCorrectAreAGap(t *testing.T) {
 	if gaps := log.Outages(); len(gaps) > 0 {
 		t.Fatalf("a finding that was counted in full has the gaps %v", gaps)
 	}
-	comes(19*time.Hour+time.Second, 19*time.Hour+time.Minute)
-	n.until("the gap is marked", func() bool { return len(log.Outages()) == 1 })
+	var sent time.Time
+	n.until("the gap is marked", func() bool {
+		if time.Since(sent) > 5*time.Second { // one that comes before the first review has ended is reviewed with all the others
+			comes(19*time.Hour+time.Second, 19*time.Hour+time.Minute)
+			sent = time.Now()
+		}
+		return len(log.Outages()) == 1
+	})
 	if gap := log.Outages()[0]; gap.Reason != "late" || !gap.Overlaps(before+model.Time(19*time.Hour), 0) || gap.From < before+model.Time(18*time.Hour) {
 		t.Errorf("the gap is %+v", gap)
 	}
