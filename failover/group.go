@@ -343,7 +343,8 @@ func (g *Group) leaderID() raft.ServerID {
 
 // muted reports whether the member must neither lead nor stand for election.
 func (g *Group) muted() bool {
-	return g.resigned.Load() || g.diverged.Load() != nil || g.rebuilding.Load() || g.lacksCommits()
+	hasWrongData := g.diverged.Load() != nil || g.rebuilding.Load() || g.lacksCommits()
+	return g.resigned.Load() || hasWrongData
 }
 
 // leads reports whether this member is the leader.

@@ -183,7 +183,8 @@ func (t *Term) Transfer(ctx context.Context, name string) error {
 	}
 
 	at := slices.IndexFunc(status, func(s MemberStatus) bool {
-		eligible := s.Works() && !s.oldCopies && (!leaderIntact || s.State != StateDamaged)
+		hasWorseData := s.oldCopies || leaderIntact && s.State == StateDamaged
+		eligible := s.Works() && !hasWorseData
 		requestedVoter := s.Role == RoleVoter && (name == "" || s.Name == name)
 		requestedStandby := s.Role == RoleStandby && s.Name == name
 		return eligible && (requestedVoter || requestedStandby)

@@ -10,7 +10,7 @@ import "github.com/hashicorp/raft"
 // witness notes the commits that the members report. Only watchMembers calls it.
 func (g *Group) witness(reports []*report) {
 	if g.raft.State() == raft.Leader {
-		return // whoever has applied more than the leader has diverged
+		return // a member that has applied more than the leader has diverged
 	}
 	for _, r := range reports {
 		checked := r != nil && r.Compares && !r.Unchecked

@@ -38,10 +38,12 @@ func (p *Permit) equal(other *Permit) bool {
 
 // mayAdmitMore reports whether p can accept a node that an earlier permit rejected.
 func (p *Permit) mayAdmitMore(than *Permit) bool {
-	higherLimits := p.Nodes > than.Nodes || p.Hops > than.Hops || than.Closed && !p.Closed
+	higherLimits := p.Nodes > than.Nodes || p.Hops > than.Hops
+	reopened := than.Closed && !p.Closed
 	otherPaths := len(than.Patterns) > 0 && !slices.EqualFunc(p.Patterns, than.Patterns, model.Pattern.Equal)
 	admitted := slices.ContainsFunc(than.Revoked, func(id model.NodeID) bool { return !slices.Contains(p.Revoked, id) })
-	return higherLimits || otherPaths || admitted
+	moreRoom := higherLimits || reopened
+	return moreRoom || otherPaths || admitted
 }
 
 // maxRefusedNodes limits how many rejected nodes are listed.

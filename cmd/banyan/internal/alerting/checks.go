@@ -207,7 +207,9 @@ func forEachCheckNodeThen(c *cli.Invocation, cmd *cobra.Command, args []string, 
 	}
 	defer stop()
 	nodes, err := checkNodes(ctx, c, client, path)
-	if changes := cmd.Name() == "set" || cmd.Name() == "unset"; changes && (len(nodes) > 1 || hasSiteBelow(path, nodes)) {
+	changes := cmd.Name() == "set" || cmd.Name() == "unset"
+	reachesSeveral := len(nodes) > 1 || hasSiteBelow(path, nodes)
+	if changes && reachesSeveral {
 		client.BeginBatch()
 	}
 	for _, node := range nodes {

@@ -60,7 +60,8 @@ dials the other's addresses. Exports, mounts and data are kept.`,
 			return cobra.ExactArgs(1)(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			isOwnMount := as == "consumer" && again == "" && !cmd.Flags().Changed("below") && !many.wanted(cmd, mount)
+			isOneNewSite := again == "" && !many.wanted(cmd, mount)
+			isOwnMount := as == "consumer" && isOneNewSite && !cmd.Flags().Changed("below")
 			if continues && !isOwnMount {
 				return cli.Usagef(cmd, "--continues needs --as consumer, for one site that this node mounts itself")
 			}

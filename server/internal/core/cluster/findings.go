@@ -51,7 +51,8 @@ func surveyFindings(members []failover.MemberStatus) []doctor.Finding {
 func memberFindings(members []failover.MemberStatus) (found []doctor.Finding) {
 	for _, m := range members {
 		state := doctor.Failed
-		if m.State == failover.StateDown || m.State == failover.StateRebuilding || m.State == failover.StateUp || m.LacksOnlyPaths() {
+		isMild := m.State == failover.StateDown || m.State == failover.StateRebuilding || m.State == failover.StateUp
+		if isMild || m.LacksOnlyPaths() {
 			state = doctor.Warning
 		}
 		if problem, next := m.Problem(); problem != "" {
