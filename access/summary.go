@@ -16,7 +16,7 @@ func (s *Selection) Declared(kind string) *model.Schema {
 
 // AnySummary returns an entity that stands for the summaries of a context; see model.Traits.
 func AnySummary(subjects Subjects, path model.Path, kind string) Entity {
-	e := Entity{Path: path, Kind: kind, Sort: model.EntryVariable, summaryOf: subjects.Declared(kind)}
+	e := Entity{Path: path, Kind: kind, Sort: model.EntryVariable, summaryOf: subjects.Declared(kind), kinds: subjects}
 	e.resolve(subjects)
 	return e
 }
@@ -29,7 +29,7 @@ func (e *Entity) resolveSummary(subjects Subjects) {
 		return
 	}
 	if declared := subjects.Declared(e.Kind); declared.IsSummary(e.Name) && !subjects.LacksParts(e.Path) {
-		e.summaryOf = declared
+		e.summaryOf, e.kinds = declared, subjects
 	}
 }
 
@@ -109,7 +109,7 @@ func (s *Selection) HidesSummaries(path model.Path, kind string) bool {
 
 func (s *Selection) hidesSummaries(e *Entity) bool {
 	return slices.ContainsFunc(s.parts, func(p *part) bool {
-		if e.Kind != KindAlert && p.mayOmitBelow(&e.summaryOf.Traits, s.Declared) {
+		if e.Kind != KindAlert && p.mayOmitBelow(&e.summaryOf.Traits, e.kinds.Declared) {
 			return true
 		}
 		return !p.whole && p.rules.onWhole(e.summarized()).right == model.RightNone

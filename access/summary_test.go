@@ -92,3 +92,20 @@ func TestUnknownKindKeepsItsValuesUnlessSomethingBelowItMayBeLeftOut(t *testing.
 		}
 	}
 }
+
+// A grant's selections are not bound to a tree, so the kinds must come with the entity.
+func TestUnboundSelectionJudgesSummariesByTheEntitysKinds(t *testing.T) {
+	for _, c := range []struct {
+		kind, except string
+		want         bool
+	}{{"of-a-later-release", KindAlert, false}, {"devices", "report", false}, {"devices", "ping", true}} {
+		s, err := NewSelection(Export{Name: "e", Right: model.RightView, Paths: []model.Pattern{model.Everything}, ExceptKinds: []string{c.except}}, Areas{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		e := AnySummary(subjectMap{}, model.MustPath("/devices"), c.kind)
+		if got := s.hidesSummaries(&e); got != c.want {
+			t.Errorf("except %s, the summaries of %s are hidden: %v", c.except, c.kind, got)
+		}
+	}
+}
