@@ -36,7 +36,7 @@ var fieldLimits = map[string]int{
 	"link.v1.MeetRequest.restores": 1024, "link.v1.MeetResponse.restores": 1024,
 	"link.v1.RedeemRequest.roots": 64, "link.v1.RedeemResponse.roots": 64, "link.v1.RedeemRequest.addresses": 64, "link.v1.ExportTerms.patterns": 1024,
 	"link.v1.RemovedResponse.series": 1000, "link.v1.RemovedResponse.unlisted": 1000, "link.v1.RemovedSeries.route_ids": 64, "link.v1.RemovedSeries.route_names": 64,
-	"link.v1.RemovedSeries.above":     model.MaxPathDepth,
+	"link.v1.RemovedSeries.above": model.MaxPathDepth, "link.v1.MovesRequest.via": 64, "link.v1.MovesResponse.moves": 20_000,
 	"link.v1.HistoryChanges.contexts": 50_000, "link.v1.HistoryChanges.revisions": 1000, "link.v1.DeclaredUnits.spans": 17,
 	"link.v1.AggregateRequest.addresses": 1000, "link.v1.AggregateResponse.groups": 1000, "link.v1.AggregateResponse.gaps": 20_000,
 

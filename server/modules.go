@@ -110,7 +110,7 @@ func (n *Node) allModules() []controller.Module {
 	n.api.Sites = siteService
 	n.router.Obsolete = siteService.Obsolete
 	n.router.Dependants = n.checks.OverridesOf
-	n.devices.Succession = n.history.CheckSuccession
+	n.devices.Succession = n.history
 	n.env().Subjects.Handovers = n.history
 	n.peers.MoveSite = siteService.MoveSite
 	n.peers.IsNamed = siteService.IsNamed

@@ -7309,10 +7309,13 @@ type HistoryRequest struct {
 	// 0: the points as they are stored; 1: a reading holds until the next is due; 2: with holes, for a sum.
 	Cadence uint32 `protobuf:"varint,15,opt,name=cadence,proto3" json:"cadence,omitempty"`
 	// The provider may leave out the samples that these steps do not need. Unknown to 0.4.0.
-	Steps         *QuerySteps `protobuf:"bytes,16,opt,name=steps,proto3" json:"steps,omitempty"`
-	Earlier       bool        `protobuf:"varint,17,opt,name=earlier,proto3" json:"earlier,omitempty"` // include the history of an earlier device at the same path. Unknown to 0.6.0.
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Steps   *QuerySteps `protobuf:"bytes,16,opt,name=steps,proto3" json:"steps,omitempty"`
+	Earlier bool        `protobuf:"varint,17,opt,name=earlier,proto3" json:"earlier,omitempty"` // include the history of an earlier device at the same path. Unknown to 0.6.0.
+	// Read what this removed context has left at the only address, although a later one has it. Unknown to 0.6.0.
+	RemovedContext string        `protobuf:"bytes,18,opt,name=removed_context,json=removedContext,proto3" json:"removed_context,omitempty"`
+	Moves          *MovesRequest `protobuf:"bytes,19,opt,name=moves,proto3" json:"moves,omitempty"` // like removed, it comes without addresses. Unknown to 0.6.0.
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *HistoryRequest) Reset() {
@@ -7464,6 +7467,20 @@ func (x *HistoryRequest) GetEarlier() bool {
 	return false
 }
 
+func (x *HistoryRequest) GetRemovedContext() string {
+	if x != nil {
+		return x.RemovedContext
+	}
+	return ""
+}
+
+func (x *HistoryRequest) GetMoves() *MovesRequest {
+	if x != nil {
+		return x.Moves
+	}
+	return nil
+}
+
 // A query looks at a series at the times phase + n * step. It needs the last sample at each, those
 // of the length before, every gap, and two samples on each side of each change of quality.
 type QuerySteps struct {
@@ -7534,6 +7551,7 @@ type HistoryResponse struct {
 	Aggregate     *AggregateResponse     `protobuf:"bytes,4,opt,name=aggregate,proto3" json:"aggregate,omitempty"`
 	Changes       *HistoryChanges        `protobuf:"bytes,5,opt,name=changes,proto3" json:"changes,omitempty"`
 	Withdrawn     *WithdrawnResponse     `protobuf:"bytes,6,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"`
+	Moves         *MovesResponse         `protobuf:"bytes,7,opt,name=moves,proto3" json:"moves,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7610,6 +7628,195 @@ func (x *HistoryResponse) GetWithdrawn() *WithdrawnResponse {
 	return nil
 }
 
+func (x *HistoryResponse) GetMoves() *MovesResponse {
+	if x != nil {
+		return x.Moves
+	}
+	return nil
+}
+
+// Asks where the provider's contexts, and those of the nodes behind it, were in the past.
+type MovesRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Below         string                 `protobuf:"bytes,1,opt,name=below,proto3" json:"below,omitempty"` // a path below the export's root; only the nodes at, above and below it are asked
+	Since         int64                  `protobuf:"varint,2,opt,name=since,proto3" json:"since,omitempty"`
+	Via           []string               `protobuf:"bytes,3,rep,name=via,proto3" json:"via,omitempty"` // the IDs of the nodes that have asked, which are not asked again
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MovesRequest) Reset() {
+	*x = MovesRequest{}
+	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MovesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MovesRequest) ProtoMessage() {}
+
+func (x *MovesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MovesRequest.ProtoReflect.Descriptor instead.
+func (*MovesRequest) Descriptor() ([]byte, []int) {
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{88}
+}
+
+func (x *MovesRequest) GetBelow() string {
+	if x != nil {
+		return x.Below
+	}
+	return ""
+}
+
+func (x *MovesRequest) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *MovesRequest) GetVia() []string {
+	if x != nil {
+		return x.Via
+	}
+	return nil
+}
+
+type MovesResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Moves         []*PastMove            `protobuf:"bytes,1,rep,name=moves,proto3" json:"moves,omitempty"`
+	Partial       bool                   `protobuf:"varint,2,opt,name=partial,proto3" json:"partial,omitempty"` // there are more, or a node that is linked did not list them
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MovesResponse) Reset() {
+	*x = MovesResponse{}
+	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MovesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MovesResponse) ProtoMessage() {}
+
+func (x *MovesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MovesResponse.ProtoReflect.Descriptor instead.
+func (*MovesResponse) Descriptor() ([]byte, []int) {
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{89}
+}
+
+func (x *MovesResponse) GetMoves() []*PastMove {
+	if x != nil {
+		return x.Moves
+	}
+	return nil
+}
+
+func (x *MovesResponse) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
+}
+
+// Both paths are below the export's root, and are those of the time of the move.
+type PastMove struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	From          string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
+	To            string                 `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
+	Time          int64                  `protobuf:"varint,3,opt,name=time,proto3" json:"time,omitempty"`
+	Kind          string                 `protobuf:"bytes,4,opt,name=kind,proto3" json:"kind,omitempty"` // of the context at those paths; empty if sites have moved
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PastMove) Reset() {
+	*x = PastMove{}
+	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PastMove) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PastMove) ProtoMessage() {}
+
+func (x *PastMove) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PastMove.ProtoReflect.Descriptor instead.
+func (*PastMove) Descriptor() ([]byte, []int) {
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{90}
+}
+
+func (x *PastMove) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+func (x *PastMove) GetTo() string {
+	if x != nil {
+		return x.To
+	}
+	return ""
+}
+
+func (x *PastMove) GetTime() int64 {
+	if x != nil {
+		return x.Time
+	}
+	return 0
+}
+
+func (x *PastMove) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
 // Asks which of the entries that a consumer stores, but no longer mirrors, were withdrawn from it.
 type WithdrawnRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -7621,7 +7828,7 @@ type WithdrawnRequest struct {
 
 func (x *WithdrawnRequest) Reset() {
 	*x = WithdrawnRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7633,7 +7840,7 @@ func (x *WithdrawnRequest) String() string {
 func (*WithdrawnRequest) ProtoMessage() {}
 
 func (x *WithdrawnRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7646,7 +7853,7 @@ func (x *WithdrawnRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawnRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawnRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{88}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *WithdrawnRequest) GetEntries() []*StoredEntry {
@@ -7678,7 +7885,7 @@ type StoredEntry struct {
 
 func (x *StoredEntry) Reset() {
 	*x = StoredEntry{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7690,7 +7897,7 @@ func (x *StoredEntry) String() string {
 func (*StoredEntry) ProtoMessage() {}
 
 func (x *StoredEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7703,7 +7910,7 @@ func (x *StoredEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEntry.ProtoReflect.Descriptor instead.
 func (*StoredEntry) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{89}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *StoredEntry) GetPath() string {
@@ -7762,7 +7969,7 @@ type WithdrawnResponse struct {
 
 func (x *WithdrawnResponse) Reset() {
 	*x = WithdrawnResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7774,7 +7981,7 @@ func (x *WithdrawnResponse) String() string {
 func (*WithdrawnResponse) ProtoMessage() {}
 
 func (x *WithdrawnResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7787,7 +7994,7 @@ func (x *WithdrawnResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawnResponse.ProtoReflect.Descriptor instead.
 func (*WithdrawnResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{90}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *WithdrawnResponse) GetEntries() []Retention {
@@ -7850,7 +8057,7 @@ type HistorySeries struct {
 
 func (x *HistorySeries) Reset() {
 	*x = HistorySeries{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7862,7 +8069,7 @@ func (x *HistorySeries) String() string {
 func (*HistorySeries) ProtoMessage() {}
 
 func (x *HistorySeries) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7875,7 +8082,7 @@ func (x *HistorySeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistorySeries.ProtoReflect.Descriptor instead.
 func (*HistorySeries) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{91}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *HistorySeries) GetFailure() string {
@@ -7987,7 +8194,7 @@ type RemovedRequest struct {
 
 func (x *RemovedRequest) Reset() {
 	*x = RemovedRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7999,7 +8206,7 @@ func (x *RemovedRequest) String() string {
 func (*RemovedRequest) ProtoMessage() {}
 
 func (x *RemovedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8012,7 +8219,7 @@ func (x *RemovedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedRequest.ProtoReflect.Descriptor instead.
 func (*RemovedRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{92}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *RemovedRequest) GetBelow() string {
@@ -8042,7 +8249,7 @@ type RemovedResponse struct {
 
 func (x *RemovedResponse) Reset() {
 	*x = RemovedResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[93]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8054,7 +8261,7 @@ func (x *RemovedResponse) String() string {
 func (*RemovedResponse) ProtoMessage() {}
 
 func (x *RemovedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[93]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8067,7 +8274,7 @@ func (x *RemovedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedResponse.ProtoReflect.Descriptor instead.
 func (*RemovedResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{93}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *RemovedResponse) GetSeries() []*RemovedSeries {
@@ -8120,7 +8327,7 @@ type RemovedSeries struct {
 
 func (x *RemovedSeries) Reset() {
 	*x = RemovedSeries{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[94]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8132,7 +8339,7 @@ func (x *RemovedSeries) String() string {
 func (*RemovedSeries) ProtoMessage() {}
 
 func (x *RemovedSeries) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[94]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8145,7 +8352,7 @@ func (x *RemovedSeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedSeries.ProtoReflect.Descriptor instead.
 func (*RemovedSeries) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{94}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *RemovedSeries) GetAddress() string {
@@ -8259,7 +8466,7 @@ type RemovedAncestor struct {
 
 func (x *RemovedAncestor) Reset() {
 	*x = RemovedAncestor{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[95]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8271,7 +8478,7 @@ func (x *RemovedAncestor) String() string {
 func (*RemovedAncestor) ProtoMessage() {}
 
 func (x *RemovedAncestor) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[95]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8284,7 +8491,7 @@ func (x *RemovedAncestor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedAncestor.ProtoReflect.Descriptor instead.
 func (*RemovedAncestor) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{95}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *RemovedAncestor) GetPath() string {
@@ -8326,7 +8533,7 @@ type AggregateRequest struct {
 
 func (x *AggregateRequest) Reset() {
 	*x = AggregateRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[96]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8338,7 +8545,7 @@ func (x *AggregateRequest) String() string {
 func (*AggregateRequest) ProtoMessage() {}
 
 func (x *AggregateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[96]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8351,7 +8558,7 @@ func (x *AggregateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateRequest.ProtoReflect.Descriptor instead.
 func (*AggregateRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{96}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *AggregateRequest) GetAddresses() []string {
@@ -8426,7 +8633,7 @@ type AggregateResponse struct {
 
 func (x *AggregateResponse) Reset() {
 	*x = AggregateResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[97]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8438,7 +8645,7 @@ func (x *AggregateResponse) String() string {
 func (*AggregateResponse) ProtoMessage() {}
 
 func (x *AggregateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[97]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8451,7 +8658,7 @@ func (x *AggregateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateResponse.ProtoReflect.Descriptor instead.
 func (*AggregateResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{97}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *AggregateResponse) GetGroups() []*AggregateGroup {
@@ -8507,7 +8714,7 @@ type AggregateGroup struct {
 
 func (x *AggregateGroup) Reset() {
 	*x = AggregateGroup{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[98]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8519,7 +8726,7 @@ func (x *AggregateGroup) String() string {
 func (*AggregateGroup) ProtoMessage() {}
 
 func (x *AggregateGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[98]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8532,7 +8739,7 @@ func (x *AggregateGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateGroup.ProtoReflect.Descriptor instead.
 func (*AggregateGroup) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{98}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *AggregateGroup) GetGroup() uint32 {
@@ -8568,7 +8775,7 @@ type AggregateGap struct {
 
 func (x *AggregateGap) Reset() {
 	*x = AggregateGap{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[99]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8580,7 +8787,7 @@ func (x *AggregateGap) String() string {
 func (*AggregateGap) ProtoMessage() {}
 
 func (x *AggregateGap) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[99]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8593,7 +8800,7 @@ func (x *AggregateGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateGap.ProtoReflect.Descriptor instead.
 func (*AggregateGap) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{99}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *AggregateGap) GetIndex() uint32 {
@@ -8639,7 +8846,7 @@ type HistoryChangesRequest struct {
 
 func (x *HistoryChangesRequest) Reset() {
 	*x = HistoryChangesRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[100]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8651,7 +8858,7 @@ func (x *HistoryChangesRequest) String() string {
 func (*HistoryChangesRequest) ProtoMessage() {}
 
 func (x *HistoryChangesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[100]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8664,7 +8871,7 @@ func (x *HistoryChangesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryChangesRequest.ProtoReflect.Descriptor instead.
 func (*HistoryChangesRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{100}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *HistoryChangesRequest) GetPath() string {
@@ -8711,7 +8918,7 @@ type HistoryChanges struct {
 
 func (x *HistoryChanges) Reset() {
 	*x = HistoryChanges{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[101]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8723,7 +8930,7 @@ func (x *HistoryChanges) String() string {
 func (*HistoryChanges) ProtoMessage() {}
 
 func (x *HistoryChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[101]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8736,7 +8943,7 @@ func (x *HistoryChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryChanges.ProtoReflect.Descriptor instead.
 func (*HistoryChanges) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{101}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *HistoryChanges) GetScope() string {
@@ -8807,7 +9014,7 @@ type HistoryChange struct {
 
 func (x *HistoryChange) Reset() {
 	*x = HistoryChange{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[102]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8819,7 +9026,7 @@ func (x *HistoryChange) String() string {
 func (*HistoryChange) ProtoMessage() {}
 
 func (x *HistoryChange) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[102]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8832,7 +9039,7 @@ func (x *HistoryChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryChange.ProtoReflect.Descriptor instead.
 func (*HistoryChange) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{102}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *HistoryChange) GetPath() string {
@@ -8874,7 +9081,7 @@ type HistoryRevision struct {
 
 func (x *HistoryRevision) Reset() {
 	*x = HistoryRevision{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[103]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8886,7 +9093,7 @@ func (x *HistoryRevision) String() string {
 func (*HistoryRevision) ProtoMessage() {}
 
 func (x *HistoryRevision) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[103]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8899,7 +9106,7 @@ func (x *HistoryRevision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRevision.ProtoReflect.Descriptor instead.
 func (*HistoryRevision) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{103}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *HistoryRevision) GetAddress() string {
@@ -8961,7 +9168,7 @@ type DeclaredUnits struct {
 
 func (x *DeclaredUnits) Reset() {
 	*x = DeclaredUnits{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[104]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8973,7 +9180,7 @@ func (x *DeclaredUnits) String() string {
 func (*DeclaredUnits) ProtoMessage() {}
 
 func (x *DeclaredUnits) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[104]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8986,7 +9193,7 @@ func (x *DeclaredUnits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclaredUnits.ProtoReflect.Descriptor instead.
 func (*DeclaredUnits) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{104}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *DeclaredUnits) GetSpans() []*DeclaredUnit {
@@ -9015,7 +9222,7 @@ type DeclaredUnit struct {
 
 func (x *DeclaredUnit) Reset() {
 	*x = DeclaredUnit{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[105]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9027,7 +9234,7 @@ func (x *DeclaredUnit) String() string {
 func (*DeclaredUnit) ProtoMessage() {}
 
 func (x *DeclaredUnit) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[105]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9040,7 +9247,7 @@ func (x *DeclaredUnit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclaredUnit.ProtoReflect.Descriptor instead.
 func (*DeclaredUnit) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{105}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *DeclaredUnit) GetFrom() int64 {
@@ -9616,7 +9823,7 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x04gaps\x18\x10 \x03(\v2\x18.banyan.link.v1.EventGapR\x04gaps\"S\n" +
 	"\rCountedSource\x12.\n" +
 	"\x06source\x18\x01 \x01(\v2\x16.banyan.link.v1.OriginR\x06source\x12\x12\n" +
-	"\x04from\x18\x02 \x01(\x04R\x04from\"\x80\x05\n" +
+	"\x04from\x18\x02 \x01(\x04R\x04from\"\xdd\x05\n" +
 	"\x0eHistoryRequest\x127\n" +
 	"\tprincipal\x18\x01 \x01(\v2\x19.banyan.link.v1.PrincipalR\tprincipal\x12\x16\n" +
 	"\x06export\x18\x02 \x01(\tR\x06export\x12\x1c\n" +
@@ -9635,19 +9842,34 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\bsnapshot\x18\x0e \x01(\x06R\bsnapshot\x12\x18\n" +
 	"\acadence\x18\x0f \x01(\rR\acadence\x120\n" +
 	"\x05steps\x18\x10 \x01(\v2\x1a.banyan.link.v1.QueryStepsR\x05steps\x12\x18\n" +
-	"\aearlier\x18\x11 \x01(\bR\aearlier\"N\n" +
+	"\aearlier\x18\x11 \x01(\bR\aearlier\x12'\n" +
+	"\x0fremoved_context\x18\x12 \x01(\tR\x0eremovedContext\x122\n" +
+	"\x05moves\x18\x13 \x01(\v2\x1c.banyan.link.v1.MovesRequestR\x05moves\"N\n" +
 	"\n" +
 	"QuerySteps\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\x03R\x04step\x12\x14\n" +
 	"\x05phase\x18\x02 \x01(\x03R\x05phase\x12\x16\n" +
-	"\x06length\x18\x03 \x01(\x03R\x06length\"\xdb\x02\n" +
+	"\x06length\x18\x03 \x01(\x03R\x06length\"\x90\x03\n" +
 	"\x0fHistoryResponse\x125\n" +
 	"\x06series\x18\x01 \x03(\v2\x1d.banyan.link.v1.HistorySeriesR\x06series\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\rR\brevision\x129\n" +
 	"\aremoved\x18\x03 \x01(\v2\x1f.banyan.link.v1.RemovedResponseR\aremoved\x12?\n" +
 	"\taggregate\x18\x04 \x01(\v2!.banyan.link.v1.AggregateResponseR\taggregate\x128\n" +
 	"\achanges\x18\x05 \x01(\v2\x1e.banyan.link.v1.HistoryChangesR\achanges\x12?\n" +
-	"\twithdrawn\x18\x06 \x01(\v2!.banyan.link.v1.WithdrawnResponseR\twithdrawn\"a\n" +
+	"\twithdrawn\x18\x06 \x01(\v2!.banyan.link.v1.WithdrawnResponseR\twithdrawn\x123\n" +
+	"\x05moves\x18\a \x01(\v2\x1d.banyan.link.v1.MovesResponseR\x05moves\"L\n" +
+	"\fMovesRequest\x12\x14\n" +
+	"\x05below\x18\x01 \x01(\tR\x05below\x12\x14\n" +
+	"\x05since\x18\x02 \x01(\x03R\x05since\x12\x10\n" +
+	"\x03via\x18\x03 \x03(\tR\x03via\"Y\n" +
+	"\rMovesResponse\x12.\n" +
+	"\x05moves\x18\x01 \x03(\v2\x18.banyan.link.v1.PastMoveR\x05moves\x12\x18\n" +
+	"\apartial\x18\x02 \x01(\bR\apartial\"V\n" +
+	"\bPastMove\x12\x12\n" +
+	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
+	"\x02to\x18\x02 \x01(\tR\x02to\x12\x12\n" +
+	"\x04time\x18\x03 \x01(\x03R\x04time\x12\x12\n" +
+	"\x04kind\x18\x04 \x01(\tR\x04kind\"a\n" +
 	"\x10WithdrawnRequest\x125\n" +
 	"\aentries\x18\x01 \x03(\v2\x1b.banyan.link.v1.StoredEntryR\aentries\x12\x16\n" +
 	"\x06relays\x18\x02 \x01(\rR\x06relays\"\x93\x01\n" +
@@ -9845,7 +10067,7 @@ func file_banyan_link_v1_link_proto_rawDescGZIP() []byte {
 }
 
 var file_banyan_link_v1_link_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_banyan_link_v1_link_proto_msgTypes = make([]protoimpl.MessageInfo, 107)
+var file_banyan_link_v1_link_proto_msgTypes = make([]protoimpl.MessageInfo, 110)
 var file_banyan_link_v1_link_proto_goTypes = []any{
 	(Resume)(0),                   // 0: banyan.link.v1.Resume
 	(LaneKind)(0),                 // 1: banyan.link.v1.LaneKind
@@ -9941,36 +10163,39 @@ var file_banyan_link_v1_link_proto_goTypes = []any{
 	(*HistoryRequest)(nil),        // 91: banyan.link.v1.HistoryRequest
 	(*QuerySteps)(nil),            // 92: banyan.link.v1.QuerySteps
 	(*HistoryResponse)(nil),       // 93: banyan.link.v1.HistoryResponse
-	(*WithdrawnRequest)(nil),      // 94: banyan.link.v1.WithdrawnRequest
-	(*StoredEntry)(nil),           // 95: banyan.link.v1.StoredEntry
-	(*WithdrawnResponse)(nil),     // 96: banyan.link.v1.WithdrawnResponse
-	(*HistorySeries)(nil),         // 97: banyan.link.v1.HistorySeries
-	(*RemovedRequest)(nil),        // 98: banyan.link.v1.RemovedRequest
-	(*RemovedResponse)(nil),       // 99: banyan.link.v1.RemovedResponse
-	(*RemovedSeries)(nil),         // 100: banyan.link.v1.RemovedSeries
-	(*RemovedAncestor)(nil),       // 101: banyan.link.v1.RemovedAncestor
-	(*AggregateRequest)(nil),      // 102: banyan.link.v1.AggregateRequest
-	(*AggregateResponse)(nil),     // 103: banyan.link.v1.AggregateResponse
-	(*AggregateGroup)(nil),        // 104: banyan.link.v1.AggregateGroup
-	(*AggregateGap)(nil),          // 105: banyan.link.v1.AggregateGap
-	(*HistoryChangesRequest)(nil), // 106: banyan.link.v1.HistoryChangesRequest
-	(*HistoryChanges)(nil),        // 107: banyan.link.v1.HistoryChanges
-	(*HistoryChange)(nil),         // 108: banyan.link.v1.HistoryChange
-	(*HistoryRevision)(nil),       // 109: banyan.link.v1.HistoryRevision
-	(*DeclaredUnits)(nil),         // 110: banyan.link.v1.DeclaredUnits
-	(*DeclaredUnit)(nil),          // 111: banyan.link.v1.DeclaredUnit
-	nil,                           // 112: banyan.link.v1.AggregateResponse.SameTimesEntry
-	(*modelv1.Epoch)(nil),         // 113: banyan.model.v1.Epoch
-	(*modelv1.Chain)(nil),         // 114: banyan.model.v1.Chain
-	(*modelv1.Error)(nil),         // 115: banyan.model.v1.Error
-	(*modelv1.Value)(nil),         // 116: banyan.model.v1.Value
-	(*modelv1.Samples)(nil),       // 117: banyan.model.v1.Samples
-	(*modelv1.Position)(nil),      // 118: banyan.model.v1.Position
-	(*modelv1.ContextId)(nil),     // 119: banyan.model.v1.ContextId
-	(*modelv1.Argument)(nil),      // 120: banyan.model.v1.Argument
-	(*modelv1.Location)(nil),      // 121: banyan.model.v1.Location
-	(*modelv1.CommandReport)(nil), // 122: banyan.model.v1.CommandReport
-	(modelv1.Right)(0),            // 123: banyan.model.v1.Right
+	(*MovesRequest)(nil),          // 94: banyan.link.v1.MovesRequest
+	(*MovesResponse)(nil),         // 95: banyan.link.v1.MovesResponse
+	(*PastMove)(nil),              // 96: banyan.link.v1.PastMove
+	(*WithdrawnRequest)(nil),      // 97: banyan.link.v1.WithdrawnRequest
+	(*StoredEntry)(nil),           // 98: banyan.link.v1.StoredEntry
+	(*WithdrawnResponse)(nil),     // 99: banyan.link.v1.WithdrawnResponse
+	(*HistorySeries)(nil),         // 100: banyan.link.v1.HistorySeries
+	(*RemovedRequest)(nil),        // 101: banyan.link.v1.RemovedRequest
+	(*RemovedResponse)(nil),       // 102: banyan.link.v1.RemovedResponse
+	(*RemovedSeries)(nil),         // 103: banyan.link.v1.RemovedSeries
+	(*RemovedAncestor)(nil),       // 104: banyan.link.v1.RemovedAncestor
+	(*AggregateRequest)(nil),      // 105: banyan.link.v1.AggregateRequest
+	(*AggregateResponse)(nil),     // 106: banyan.link.v1.AggregateResponse
+	(*AggregateGroup)(nil),        // 107: banyan.link.v1.AggregateGroup
+	(*AggregateGap)(nil),          // 108: banyan.link.v1.AggregateGap
+	(*HistoryChangesRequest)(nil), // 109: banyan.link.v1.HistoryChangesRequest
+	(*HistoryChanges)(nil),        // 110: banyan.link.v1.HistoryChanges
+	(*HistoryChange)(nil),         // 111: banyan.link.v1.HistoryChange
+	(*HistoryRevision)(nil),       // 112: banyan.link.v1.HistoryRevision
+	(*DeclaredUnits)(nil),         // 113: banyan.link.v1.DeclaredUnits
+	(*DeclaredUnit)(nil),          // 114: banyan.link.v1.DeclaredUnit
+	nil,                           // 115: banyan.link.v1.AggregateResponse.SameTimesEntry
+	(*modelv1.Epoch)(nil),         // 116: banyan.model.v1.Epoch
+	(*modelv1.Chain)(nil),         // 117: banyan.model.v1.Chain
+	(*modelv1.Error)(nil),         // 118: banyan.model.v1.Error
+	(*modelv1.Value)(nil),         // 119: banyan.model.v1.Value
+	(*modelv1.Samples)(nil),       // 120: banyan.model.v1.Samples
+	(*modelv1.Position)(nil),      // 121: banyan.model.v1.Position
+	(*modelv1.ContextId)(nil),     // 122: banyan.model.v1.ContextId
+	(*modelv1.Argument)(nil),      // 123: banyan.model.v1.Argument
+	(*modelv1.Location)(nil),      // 124: banyan.model.v1.Location
+	(*modelv1.CommandReport)(nil), // 125: banyan.model.v1.CommandReport
+	(modelv1.Right)(0),            // 126: banyan.model.v1.Right
 }
 var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	10,  // 0: banyan.link.v1.ConsumerFrame.hello:type_name -> banyan.link.v1.Hello
@@ -9992,11 +10217,11 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	18,  // 16: banyan.link.v1.ProviderFrame.freshness:type_name -> banyan.link.v1.Freshness
 	28,  // 17: banyan.link.v1.Bindings.origins:type_name -> banyan.link.v1.Origin
 	9,   // 18: banyan.link.v1.Bindings.paths:type_name -> banyan.link.v1.BindingPath
-	113, // 19: banyan.link.v1.Hello.epoch:type_name -> banyan.model.v1.Epoch
-	114, // 20: banyan.link.v1.Hello.chain:type_name -> banyan.model.v1.Chain
+	116, // 19: banyan.link.v1.Hello.epoch:type_name -> banyan.model.v1.Epoch
+	117, // 20: banyan.link.v1.Hello.chain:type_name -> banyan.model.v1.Chain
 	15,  // 21: banyan.link.v1.Hello.interest:type_name -> banyan.link.v1.Interest
-	113, // 22: banyan.link.v1.Welcome.epoch:type_name -> banyan.model.v1.Epoch
-	114, // 23: banyan.link.v1.Welcome.chain:type_name -> banyan.model.v1.Chain
+	116, // 22: banyan.link.v1.Welcome.epoch:type_name -> banyan.model.v1.Epoch
+	117, // 23: banyan.link.v1.Welcome.chain:type_name -> banyan.model.v1.Chain
 	0,   // 24: banyan.link.v1.Welcome.resume:type_name -> banyan.link.v1.Resume
 	28,  // 25: banyan.link.v1.Known.origins:type_name -> banyan.link.v1.Origin
 	13,  // 26: banyan.link.v1.Known.contexts:type_name -> banyan.link.v1.KnownContext
@@ -10006,19 +10231,19 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	29,  // 30: banyan.link.v1.HopFreshness.to:type_name -> banyan.link.v1.Hop
 	20,  // 31: banyan.link.v1.HopFreshness.lanes:type_name -> banyan.link.v1.LaneLag
 	1,   // 32: banyan.link.v1.LaneLag.kind:type_name -> banyan.link.v1.LaneKind
-	115, // 33: banyan.link.v1.Farewell.error:type_name -> banyan.model.v1.Error
+	118, // 33: banyan.link.v1.Farewell.error:type_name -> banyan.model.v1.Error
 	26,  // 34: banyan.link.v1.Beat.lanes:type_name -> banyan.link.v1.Lane
 	25,  // 35: banyan.link.v1.Beat.mute:type_name -> banyan.link.v1.MuteNode
 	1,   // 36: banyan.link.v1.Lane.kind:type_name -> banyan.link.v1.LaneKind
-	113, // 37: banyan.link.v1.Origin.epoch:type_name -> banyan.model.v1.Epoch
+	116, // 37: banyan.link.v1.Origin.epoch:type_name -> banyan.model.v1.Epoch
 	29,  // 38: banyan.link.v1.Route.hops:type_name -> banyan.link.v1.Hop
 	28,  // 39: banyan.link.v1.Delta.origins:type_name -> banyan.link.v1.Origin
 	30,  // 40: banyan.link.v1.Delta.routes:type_name -> banyan.link.v1.Route
 	32,  // 41: banyan.link.v1.Delta.definitions:type_name -> banyan.link.v1.Definition
 	34,  // 42: banyan.link.v1.Delta.removals:type_name -> banyan.link.v1.Removal
 	33,  // 43: banyan.link.v1.Definition.settings:type_name -> banyan.link.v1.SettingValue
-	116, // 44: banyan.link.v1.SettingValue.value:type_name -> banyan.model.v1.Value
-	117, // 45: banyan.link.v1.LiveSamples.samples:type_name -> banyan.model.v1.Samples
+	119, // 44: banyan.link.v1.SettingValue.value:type_name -> banyan.model.v1.Value
+	120, // 45: banyan.link.v1.LiveSamples.samples:type_name -> banyan.model.v1.Samples
 	37,  // 46: banyan.link.v1.Overlays.stale:type_name -> banyan.link.v1.Stale
 	42,  // 47: banyan.link.v1.ExecuteRequest.principal:type_name -> banyan.link.v1.Principal
 	43,  // 48: banyan.link.v1.ExecuteRequest.set:type_name -> banyan.link.v1.SetOperation
@@ -10027,16 +10252,16 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	46,  // 51: banyan.link.v1.ExecuteRequest.remove:type_name -> banyan.link.v1.RemoveOperation
 	47,  // 52: banyan.link.v1.ExecuteRequest.apply:type_name -> banyan.link.v1.ApplyOperation
 	38,  // 53: banyan.link.v1.ExecuteRequest.restricted:type_name -> banyan.link.v1.ExecuteRequest
-	118, // 54: banyan.link.v1.ExecuteRequest.owner:type_name -> banyan.model.v1.Position
-	119, // 55: banyan.link.v1.ExecuteRequest.target:type_name -> banyan.model.v1.ContextId
+	121, // 54: banyan.link.v1.ExecuteRequest.owner:type_name -> banyan.model.v1.Position
+	122, // 55: banyan.link.v1.ExecuteRequest.target:type_name -> banyan.model.v1.ContextId
 	39,  // 56: banyan.link.v1.AuthorsRequest.updates:type_name -> banyan.link.v1.Restriction
 	39,  // 57: banyan.link.v1.AuthorsResponse.stored:type_name -> banyan.link.v1.Restriction
 	39,  // 58: banyan.link.v1.Principal.restriction:type_name -> banyan.link.v1.Restriction
-	116, // 59: banyan.link.v1.SetOperation.value:type_name -> banyan.model.v1.Value
-	118, // 60: banyan.link.v1.SetOperation.expected:type_name -> banyan.model.v1.Position
-	120, // 61: banyan.link.v1.CallOperation.arguments:type_name -> banyan.model.v1.Argument
-	120, // 62: banyan.link.v1.CreateOperation.settings:type_name -> banyan.model.v1.Argument
-	118, // 63: banyan.link.v1.RemoveOperation.expected:type_name -> banyan.model.v1.Position
+	119, // 59: banyan.link.v1.SetOperation.value:type_name -> banyan.model.v1.Value
+	121, // 60: banyan.link.v1.SetOperation.expected:type_name -> banyan.model.v1.Position
+	123, // 61: banyan.link.v1.CallOperation.arguments:type_name -> banyan.model.v1.Argument
+	123, // 62: banyan.link.v1.CreateOperation.settings:type_name -> banyan.model.v1.Argument
+	121, // 63: banyan.link.v1.RemoveOperation.expected:type_name -> banyan.model.v1.Position
 	48,  // 64: banyan.link.v1.ApplyOperation.edits:type_name -> banyan.link.v1.Edit
 	45,  // 65: banyan.link.v1.Edit.create:type_name -> banyan.link.v1.CreateOperation
 	52,  // 66: banyan.link.v1.Edit.change:type_name -> banyan.link.v1.ChangeOperation
@@ -10048,45 +10273,45 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	52,  // 72: banyan.link.v1.TagOperation.change:type_name -> banyan.link.v1.ChangeOperation
 	50,  // 73: banyan.link.v1.TagOperation.locate:type_name -> banyan.link.v1.LocateOperation
 	52,  // 74: banyan.link.v1.LocateOperation.change:type_name -> banyan.link.v1.ChangeOperation
-	121, // 75: banyan.link.v1.LocateOperation.location:type_name -> banyan.model.v1.Location
-	118, // 76: banyan.link.v1.MoveOperation.expected:type_name -> banyan.model.v1.Position
-	120, // 77: banyan.link.v1.ChangeOperation.settings:type_name -> banyan.model.v1.Argument
-	118, // 78: banyan.link.v1.ChangeOperation.expected:type_name -> banyan.model.v1.Position
-	115, // 79: banyan.link.v1.ExecuteResponse.error:type_name -> banyan.model.v1.Error
-	118, // 80: banyan.link.v1.ExecuteResponse.revision:type_name -> banyan.model.v1.Position
-	120, // 81: banyan.link.v1.ExecuteResponse.results:type_name -> banyan.model.v1.Argument
+	124, // 75: banyan.link.v1.LocateOperation.location:type_name -> banyan.model.v1.Location
+	121, // 76: banyan.link.v1.MoveOperation.expected:type_name -> banyan.model.v1.Position
+	123, // 77: banyan.link.v1.ChangeOperation.settings:type_name -> banyan.model.v1.Argument
+	121, // 78: banyan.link.v1.ChangeOperation.expected:type_name -> banyan.model.v1.Position
+	118, // 79: banyan.link.v1.ExecuteResponse.error:type_name -> banyan.model.v1.Error
+	121, // 80: banyan.link.v1.ExecuteResponse.revision:type_name -> banyan.model.v1.Position
+	123, // 81: banyan.link.v1.ExecuteResponse.results:type_name -> banyan.model.v1.Argument
 	2,   // 82: banyan.link.v1.ExecuteResponse.fate:type_name -> banyan.link.v1.Fate
-	118, // 83: banyan.link.v1.ExecuteResponse.owner:type_name -> banyan.model.v1.Position
-	119, // 84: banyan.link.v1.ExecuteResponse.created:type_name -> banyan.model.v1.ContextId
-	122, // 85: banyan.link.v1.ExecuteResponse.command:type_name -> banyan.model.v1.CommandReport
+	121, // 83: banyan.link.v1.ExecuteResponse.owner:type_name -> banyan.model.v1.Position
+	122, // 84: banyan.link.v1.ExecuteResponse.created:type_name -> banyan.model.v1.ContextId
+	125, // 85: banyan.link.v1.ExecuteResponse.command:type_name -> banyan.model.v1.CommandReport
 	55,  // 86: banyan.link.v1.RedeemRequest.terms:type_name -> banyan.link.v1.ExportTerms
-	123, // 87: banyan.link.v1.ExportTerms.right:type_name -> banyan.model.v1.Right
-	115, // 88: banyan.link.v1.RedeemResponse.error:type_name -> banyan.model.v1.Error
+	126, // 87: banyan.link.v1.ExportTerms.right:type_name -> banyan.model.v1.Right
+	118, // 88: banyan.link.v1.RedeemResponse.error:type_name -> banyan.model.v1.Error
 	55,  // 89: banyan.link.v1.RedeemResponse.terms:type_name -> banyan.link.v1.ExportTerms
-	115, // 90: banyan.link.v1.MeetRequest.refused:type_name -> banyan.model.v1.Error
-	114, // 91: banyan.link.v1.MeetRequest.chain:type_name -> banyan.model.v1.Chain
-	115, // 92: banyan.link.v1.MeetResponse.error:type_name -> banyan.model.v1.Error
-	114, // 93: banyan.link.v1.MeetResponse.chain:type_name -> banyan.model.v1.Chain
+	118, // 90: banyan.link.v1.MeetRequest.refused:type_name -> banyan.model.v1.Error
+	117, // 91: banyan.link.v1.MeetRequest.chain:type_name -> banyan.model.v1.Chain
+	118, // 92: banyan.link.v1.MeetResponse.error:type_name -> banyan.model.v1.Error
+	117, // 93: banyan.link.v1.MeetResponse.chain:type_name -> banyan.model.v1.Chain
 	60,  // 94: banyan.link.v1.KeepRequest.keeping:type_name -> banyan.link.v1.Keeping
 	61,  // 95: banyan.link.v1.KeepRequest.answer:type_name -> banyan.link.v1.KeepAnswer
-	115, // 96: banyan.link.v1.KeepAnswer.refused:type_name -> banyan.model.v1.Error
+	118, // 96: banyan.link.v1.KeepAnswer.refused:type_name -> banyan.model.v1.Error
 	63,  // 97: banyan.link.v1.KeepResponse.offer:type_name -> banyan.link.v1.KeepOffer
 	63,  // 98: banyan.link.v1.RecoverResponse.backup:type_name -> banyan.link.v1.KeepOffer
-	115, // 99: banyan.link.v1.RecoverResponse.error:type_name -> banyan.model.v1.Error
+	118, // 99: banyan.link.v1.RecoverResponse.error:type_name -> banyan.model.v1.Error
 	42,  // 100: banyan.link.v1.ExplainRequest.principal:type_name -> banyan.link.v1.Principal
-	123, // 101: banyan.link.v1.ExplainRequest.right:type_name -> banyan.model.v1.Right
-	115, // 102: banyan.link.v1.ExplainResponse.error:type_name -> banyan.model.v1.Error
+	126, // 101: banyan.link.v1.ExplainRequest.right:type_name -> banyan.model.v1.Right
+	118, // 102: banyan.link.v1.ExplainResponse.error:type_name -> banyan.model.v1.Error
 	68,  // 103: banyan.link.v1.ExplainResponse.hops:type_name -> banyan.link.v1.ExplainedHop
-	123, // 104: banyan.link.v1.ExplainedHop.has:type_name -> banyan.model.v1.Right
-	123, // 105: banyan.link.v1.ExplainedHop.need:type_name -> banyan.model.v1.Right
+	126, // 104: banyan.link.v1.ExplainedHop.has:type_name -> banyan.model.v1.Right
+	126, // 105: banyan.link.v1.ExplainedHop.need:type_name -> banyan.model.v1.Right
 	70,  // 106: banyan.link.v1.InspectRequest.consumer:type_name -> banyan.link.v1.InspectResponse
 	72,  // 107: banyan.link.v1.InspectResponse.exports:type_name -> banyan.link.v1.InspectedExport
 	71,  // 108: banyan.link.v1.InspectResponse.learned:type_name -> banyan.link.v1.LearnedAddresses
-	123, // 109: banyan.link.v1.InspectedExport.right:type_name -> banyan.model.v1.Right
-	113, // 110: banyan.link.v1.OfferEventsRequest.epoch:type_name -> banyan.model.v1.Epoch
+	126, // 109: banyan.link.v1.InspectedExport.right:type_name -> banyan.model.v1.Right
+	116, // 110: banyan.link.v1.OfferEventsRequest.epoch:type_name -> banyan.model.v1.Epoch
 	74,  // 111: banyan.link.v1.OfferEventsRequest.logs:type_name -> banyan.link.v1.LogWish
 	3,   // 112: banyan.link.v1.LogWish.log:type_name -> banyan.link.v1.EventLog
-	113, // 113: banyan.link.v1.OfferEventsResponse.epoch:type_name -> banyan.model.v1.Epoch
+	116, // 113: banyan.link.v1.OfferEventsResponse.epoch:type_name -> banyan.model.v1.Epoch
 	76,  // 114: banyan.link.v1.OfferEventsResponse.logs:type_name -> banyan.link.v1.LogOffer
 	3,   // 115: banyan.link.v1.LogOffer.log:type_name -> banyan.link.v1.EventLog
 	77,  // 116: banyan.link.v1.LogOffer.ranges:type_name -> banyan.link.v1.EventRange
@@ -10094,11 +10319,11 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	77,  // 118: banyan.link.v1.FetchEventsRequest.ranges:type_name -> banyan.link.v1.EventRange
 	3,   // 119: banyan.link.v1.FetchEventsRequest.log:type_name -> banyan.link.v1.EventLog
 	80,  // 120: banyan.link.v1.FetchEventsResponse.pieces:type_name -> banyan.link.v1.EventPiece
-	119, // 121: banyan.link.v1.FetchEventsResponse.contexts:type_name -> banyan.model.v1.ContextId
+	122, // 121: banyan.link.v1.FetchEventsResponse.contexts:type_name -> banyan.model.v1.ContextId
 	77,  // 122: banyan.link.v1.EventPiece.range:type_name -> banyan.link.v1.EventRange
 	81,  // 123: banyan.link.v1.EventPiece.events:type_name -> banyan.link.v1.CopiedEvent
 	82,  // 124: banyan.link.v1.CopiedEvent.fields:type_name -> banyan.link.v1.CopiedField
-	116, // 125: banyan.link.v1.CopiedField.value:type_name -> banyan.model.v1.Value
+	119, // 125: banyan.link.v1.CopiedField.value:type_name -> banyan.model.v1.Value
 	42,  // 126: banyan.link.v1.SearchRequest.principal:type_name -> banyan.link.v1.Principal
 	3,   // 127: banyan.link.v1.SearchRequest.log:type_name -> banyan.link.v1.EventLog
 	84,  // 128: banyan.link.v1.SearchRequest.after:type_name -> banyan.link.v1.EventPlace
@@ -10107,73 +10332,76 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	84,  // 131: banyan.link.v1.SearchResponse.through:type_name -> banyan.link.v1.EventPlace
 	87,  // 132: banyan.link.v1.SearchResponse.nodes:type_name -> banyan.link.v1.SearchedNode
 	86,  // 133: banyan.link.v1.SearchResponse.gaps:type_name -> banyan.link.v1.EventGap
-	119, // 134: banyan.link.v1.EventGap.device:type_name -> banyan.model.v1.ContextId
+	122, // 134: banyan.link.v1.EventGap.device:type_name -> banyan.model.v1.ContextId
 	4,   // 135: banyan.link.v1.SearchedNode.outcome:type_name -> banyan.link.v1.SearchOutcome
 	83,  // 136: banyan.link.v1.CountRequest.search:type_name -> banyan.link.v1.SearchRequest
-	119, // 137: banyan.link.v1.CountResponse.contexts:type_name -> banyan.model.v1.ContextId
+	122, // 137: banyan.link.v1.CountResponse.contexts:type_name -> banyan.model.v1.ContextId
 	90,  // 138: banyan.link.v1.CountResponse.sources:type_name -> banyan.link.v1.CountedSource
 	87,  // 139: banyan.link.v1.CountResponse.nodes:type_name -> banyan.link.v1.SearchedNode
 	86,  // 140: banyan.link.v1.CountResponse.gaps:type_name -> banyan.link.v1.EventGap
 	28,  // 141: banyan.link.v1.CountedSource.source:type_name -> banyan.link.v1.Origin
 	42,  // 142: banyan.link.v1.HistoryRequest.principal:type_name -> banyan.link.v1.Principal
-	98,  // 143: banyan.link.v1.HistoryRequest.removed:type_name -> banyan.link.v1.RemovedRequest
-	102, // 144: banyan.link.v1.HistoryRequest.aggregate:type_name -> banyan.link.v1.AggregateRequest
-	106, // 145: banyan.link.v1.HistoryRequest.changes:type_name -> banyan.link.v1.HistoryChangesRequest
-	94,  // 146: banyan.link.v1.HistoryRequest.withdrawn:type_name -> banyan.link.v1.WithdrawnRequest
+	101, // 143: banyan.link.v1.HistoryRequest.removed:type_name -> banyan.link.v1.RemovedRequest
+	105, // 144: banyan.link.v1.HistoryRequest.aggregate:type_name -> banyan.link.v1.AggregateRequest
+	109, // 145: banyan.link.v1.HistoryRequest.changes:type_name -> banyan.link.v1.HistoryChangesRequest
+	97,  // 146: banyan.link.v1.HistoryRequest.withdrawn:type_name -> banyan.link.v1.WithdrawnRequest
 	92,  // 147: banyan.link.v1.HistoryRequest.steps:type_name -> banyan.link.v1.QuerySteps
-	97,  // 148: banyan.link.v1.HistoryResponse.series:type_name -> banyan.link.v1.HistorySeries
-	99,  // 149: banyan.link.v1.HistoryResponse.removed:type_name -> banyan.link.v1.RemovedResponse
-	103, // 150: banyan.link.v1.HistoryResponse.aggregate:type_name -> banyan.link.v1.AggregateResponse
-	107, // 151: banyan.link.v1.HistoryResponse.changes:type_name -> banyan.link.v1.HistoryChanges
-	96,  // 152: banyan.link.v1.HistoryResponse.withdrawn:type_name -> banyan.link.v1.WithdrawnResponse
-	95,  // 153: banyan.link.v1.WithdrawnRequest.entries:type_name -> banyan.link.v1.StoredEntry
-	5,   // 154: banyan.link.v1.WithdrawnResponse.entries:type_name -> banyan.link.v1.Retention
-	100, // 155: banyan.link.v1.RemovedResponse.series:type_name -> banyan.link.v1.RemovedSeries
-	101, // 156: banyan.link.v1.RemovedSeries.above:type_name -> banyan.link.v1.RemovedAncestor
-	104, // 157: banyan.link.v1.AggregateResponse.groups:type_name -> banyan.link.v1.AggregateGroup
-	105, // 158: banyan.link.v1.AggregateResponse.gaps:type_name -> banyan.link.v1.AggregateGap
-	112, // 159: banyan.link.v1.AggregateResponse.same_times:type_name -> banyan.link.v1.AggregateResponse.SameTimesEntry
-	108, // 160: banyan.link.v1.HistoryChanges.contexts:type_name -> banyan.link.v1.HistoryChange
-	109, // 161: banyan.link.v1.HistoryChanges.revisions:type_name -> banyan.link.v1.HistoryRevision
-	110, // 162: banyan.link.v1.HistoryRevision.units:type_name -> banyan.link.v1.DeclaredUnits
-	111, // 163: banyan.link.v1.DeclaredUnits.spans:type_name -> banyan.link.v1.DeclaredUnit
-	6,   // 164: banyan.link.v1.LinkService.Follow:input_type -> banyan.link.v1.ConsumerFrame
-	6,   // 165: banyan.link.v1.LinkService.Bulk:input_type -> banyan.link.v1.ConsumerFrame
-	38,  // 166: banyan.link.v1.LinkService.Execute:input_type -> banyan.link.v1.ExecuteRequest
-	38,  // 167: banyan.link.v1.LinkService.Look:input_type -> banyan.link.v1.ExecuteRequest
-	57,  // 168: banyan.link.v1.LinkService.Meet:input_type -> banyan.link.v1.MeetRequest
-	66,  // 169: banyan.link.v1.LinkService.Explain:input_type -> banyan.link.v1.ExplainRequest
-	69,  // 170: banyan.link.v1.LinkService.Inspect:input_type -> banyan.link.v1.InspectRequest
-	73,  // 171: banyan.link.v1.LinkService.OfferEvents:input_type -> banyan.link.v1.OfferEventsRequest
-	78,  // 172: banyan.link.v1.LinkService.FetchEvents:input_type -> banyan.link.v1.FetchEventsRequest
-	83,  // 173: banyan.link.v1.LinkService.Search:input_type -> banyan.link.v1.SearchRequest
-	88,  // 174: banyan.link.v1.LinkService.Count:input_type -> banyan.link.v1.CountRequest
-	91,  // 175: banyan.link.v1.LinkService.History:input_type -> banyan.link.v1.HistoryRequest
-	40,  // 176: banyan.link.v1.LinkService.Authors:input_type -> banyan.link.v1.AuthorsRequest
-	59,  // 177: banyan.link.v1.LinkService.Keep:input_type -> banyan.link.v1.KeepRequest
-	54,  // 178: banyan.link.v1.JoinService.Redeem:input_type -> banyan.link.v1.RedeemRequest
-	64,  // 179: banyan.link.v1.JoinService.Recover:input_type -> banyan.link.v1.RecoverRequest
-	7,   // 180: banyan.link.v1.LinkService.Follow:output_type -> banyan.link.v1.ProviderFrame
-	7,   // 181: banyan.link.v1.LinkService.Bulk:output_type -> banyan.link.v1.ProviderFrame
-	53,  // 182: banyan.link.v1.LinkService.Execute:output_type -> banyan.link.v1.ExecuteResponse
-	53,  // 183: banyan.link.v1.LinkService.Look:output_type -> banyan.link.v1.ExecuteResponse
-	58,  // 184: banyan.link.v1.LinkService.Meet:output_type -> banyan.link.v1.MeetResponse
-	67,  // 185: banyan.link.v1.LinkService.Explain:output_type -> banyan.link.v1.ExplainResponse
-	70,  // 186: banyan.link.v1.LinkService.Inspect:output_type -> banyan.link.v1.InspectResponse
-	75,  // 187: banyan.link.v1.LinkService.OfferEvents:output_type -> banyan.link.v1.OfferEventsResponse
-	79,  // 188: banyan.link.v1.LinkService.FetchEvents:output_type -> banyan.link.v1.FetchEventsResponse
-	85,  // 189: banyan.link.v1.LinkService.Search:output_type -> banyan.link.v1.SearchResponse
-	89,  // 190: banyan.link.v1.LinkService.Count:output_type -> banyan.link.v1.CountResponse
-	93,  // 191: banyan.link.v1.LinkService.History:output_type -> banyan.link.v1.HistoryResponse
-	41,  // 192: banyan.link.v1.LinkService.Authors:output_type -> banyan.link.v1.AuthorsResponse
-	62,  // 193: banyan.link.v1.LinkService.Keep:output_type -> banyan.link.v1.KeepResponse
-	56,  // 194: banyan.link.v1.JoinService.Redeem:output_type -> banyan.link.v1.RedeemResponse
-	65,  // 195: banyan.link.v1.JoinService.Recover:output_type -> banyan.link.v1.RecoverResponse
-	180, // [180:196] is the sub-list for method output_type
-	164, // [164:180] is the sub-list for method input_type
-	164, // [164:164] is the sub-list for extension type_name
-	164, // [164:164] is the sub-list for extension extendee
-	0,   // [0:164] is the sub-list for field type_name
+	94,  // 148: banyan.link.v1.HistoryRequest.moves:type_name -> banyan.link.v1.MovesRequest
+	100, // 149: banyan.link.v1.HistoryResponse.series:type_name -> banyan.link.v1.HistorySeries
+	102, // 150: banyan.link.v1.HistoryResponse.removed:type_name -> banyan.link.v1.RemovedResponse
+	106, // 151: banyan.link.v1.HistoryResponse.aggregate:type_name -> banyan.link.v1.AggregateResponse
+	110, // 152: banyan.link.v1.HistoryResponse.changes:type_name -> banyan.link.v1.HistoryChanges
+	99,  // 153: banyan.link.v1.HistoryResponse.withdrawn:type_name -> banyan.link.v1.WithdrawnResponse
+	95,  // 154: banyan.link.v1.HistoryResponse.moves:type_name -> banyan.link.v1.MovesResponse
+	96,  // 155: banyan.link.v1.MovesResponse.moves:type_name -> banyan.link.v1.PastMove
+	98,  // 156: banyan.link.v1.WithdrawnRequest.entries:type_name -> banyan.link.v1.StoredEntry
+	5,   // 157: banyan.link.v1.WithdrawnResponse.entries:type_name -> banyan.link.v1.Retention
+	103, // 158: banyan.link.v1.RemovedResponse.series:type_name -> banyan.link.v1.RemovedSeries
+	104, // 159: banyan.link.v1.RemovedSeries.above:type_name -> banyan.link.v1.RemovedAncestor
+	107, // 160: banyan.link.v1.AggregateResponse.groups:type_name -> banyan.link.v1.AggregateGroup
+	108, // 161: banyan.link.v1.AggregateResponse.gaps:type_name -> banyan.link.v1.AggregateGap
+	115, // 162: banyan.link.v1.AggregateResponse.same_times:type_name -> banyan.link.v1.AggregateResponse.SameTimesEntry
+	111, // 163: banyan.link.v1.HistoryChanges.contexts:type_name -> banyan.link.v1.HistoryChange
+	112, // 164: banyan.link.v1.HistoryChanges.revisions:type_name -> banyan.link.v1.HistoryRevision
+	113, // 165: banyan.link.v1.HistoryRevision.units:type_name -> banyan.link.v1.DeclaredUnits
+	114, // 166: banyan.link.v1.DeclaredUnits.spans:type_name -> banyan.link.v1.DeclaredUnit
+	6,   // 167: banyan.link.v1.LinkService.Follow:input_type -> banyan.link.v1.ConsumerFrame
+	6,   // 168: banyan.link.v1.LinkService.Bulk:input_type -> banyan.link.v1.ConsumerFrame
+	38,  // 169: banyan.link.v1.LinkService.Execute:input_type -> banyan.link.v1.ExecuteRequest
+	38,  // 170: banyan.link.v1.LinkService.Look:input_type -> banyan.link.v1.ExecuteRequest
+	57,  // 171: banyan.link.v1.LinkService.Meet:input_type -> banyan.link.v1.MeetRequest
+	66,  // 172: banyan.link.v1.LinkService.Explain:input_type -> banyan.link.v1.ExplainRequest
+	69,  // 173: banyan.link.v1.LinkService.Inspect:input_type -> banyan.link.v1.InspectRequest
+	73,  // 174: banyan.link.v1.LinkService.OfferEvents:input_type -> banyan.link.v1.OfferEventsRequest
+	78,  // 175: banyan.link.v1.LinkService.FetchEvents:input_type -> banyan.link.v1.FetchEventsRequest
+	83,  // 176: banyan.link.v1.LinkService.Search:input_type -> banyan.link.v1.SearchRequest
+	88,  // 177: banyan.link.v1.LinkService.Count:input_type -> banyan.link.v1.CountRequest
+	91,  // 178: banyan.link.v1.LinkService.History:input_type -> banyan.link.v1.HistoryRequest
+	40,  // 179: banyan.link.v1.LinkService.Authors:input_type -> banyan.link.v1.AuthorsRequest
+	59,  // 180: banyan.link.v1.LinkService.Keep:input_type -> banyan.link.v1.KeepRequest
+	54,  // 181: banyan.link.v1.JoinService.Redeem:input_type -> banyan.link.v1.RedeemRequest
+	64,  // 182: banyan.link.v1.JoinService.Recover:input_type -> banyan.link.v1.RecoverRequest
+	7,   // 183: banyan.link.v1.LinkService.Follow:output_type -> banyan.link.v1.ProviderFrame
+	7,   // 184: banyan.link.v1.LinkService.Bulk:output_type -> banyan.link.v1.ProviderFrame
+	53,  // 185: banyan.link.v1.LinkService.Execute:output_type -> banyan.link.v1.ExecuteResponse
+	53,  // 186: banyan.link.v1.LinkService.Look:output_type -> banyan.link.v1.ExecuteResponse
+	58,  // 187: banyan.link.v1.LinkService.Meet:output_type -> banyan.link.v1.MeetResponse
+	67,  // 188: banyan.link.v1.LinkService.Explain:output_type -> banyan.link.v1.ExplainResponse
+	70,  // 189: banyan.link.v1.LinkService.Inspect:output_type -> banyan.link.v1.InspectResponse
+	75,  // 190: banyan.link.v1.LinkService.OfferEvents:output_type -> banyan.link.v1.OfferEventsResponse
+	79,  // 191: banyan.link.v1.LinkService.FetchEvents:output_type -> banyan.link.v1.FetchEventsResponse
+	85,  // 192: banyan.link.v1.LinkService.Search:output_type -> banyan.link.v1.SearchResponse
+	89,  // 193: banyan.link.v1.LinkService.Count:output_type -> banyan.link.v1.CountResponse
+	93,  // 194: banyan.link.v1.LinkService.History:output_type -> banyan.link.v1.HistoryResponse
+	41,  // 195: banyan.link.v1.LinkService.Authors:output_type -> banyan.link.v1.AuthorsResponse
+	62,  // 196: banyan.link.v1.LinkService.Keep:output_type -> banyan.link.v1.KeepResponse
+	56,  // 197: banyan.link.v1.JoinService.Redeem:output_type -> banyan.link.v1.RedeemResponse
+	65,  // 198: banyan.link.v1.JoinService.Recover:output_type -> banyan.link.v1.RecoverResponse
+	183, // [183:199] is the sub-list for method output_type
+	167, // [167:183] is the sub-list for method input_type
+	167, // [167:167] is the sub-list for extension type_name
+	167, // [167:167] is the sub-list for extension extendee
+	0,   // [0:167] is the sub-list for field type_name
 }
 
 func init() { file_banyan_link_v1_link_proto_init() }
@@ -10245,7 +10473,7 @@ func file_banyan_link_v1_link_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_banyan_link_v1_link_proto_rawDesc), len(file_banyan_link_v1_link_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   107,
+			NumMessages:   110,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

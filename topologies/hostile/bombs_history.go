@@ -72,6 +72,14 @@ func historyBombs() []*Bomb {
 			Aims: []string{"RemovedRequest"}, call: func(c *Calling) error {
 				return c.askHistory(&linkv1.HistoryRequest{Removed: &linkv1.RemovedRequest{Below: "/../users"}})
 			}},
+		{Name: "moves outside the export", Sends: "a request for moves at a path that leads upwards", Reason: "path",
+			Aims: []string{"MovesRequest"}, call: func(c *Calling) error {
+				return c.askHistory(&linkv1.HistoryRequest{Moves: &linkv1.MovesRequest{Below: "/../users"}})
+			}},
+		{Name: "too many moves", Sends: "more moves than an answer may have", Asks: AskHistory,
+			Aims: []string{"MovesResponse", "PastMove"}, historyResponse: func(answer *linkv1.HistoryResponse) {
+				answer.Moves = &linkv1.MovesResponse{Moves: slices.Repeat([]*linkv1.PastMove{{}}, 100_000)}
+			}},
 		{Name: "withdrawn data outside the export", Sends: "a question about stored data at a path that leads upwards", Reason: "path",
 			Aims: []string{"WithdrawnRequest", "StoredEntry"}, call: func(c *Calling) error {
 				return c.askHistory(&linkv1.HistoryRequest{Withdrawn: &linkv1.WithdrawnRequest{Entries: []*linkv1.StoredEntry{{Path: "/../users"}}}})

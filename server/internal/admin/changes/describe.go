@@ -8,7 +8,6 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/proto"
-	"banyan/server/internal/alerting/maintenance"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/migration"
@@ -76,7 +75,7 @@ func (s *Service) removedBy(r store.Remove) (gone []tree.Context) {
 	wholes := map[model.Path]bool{}
 	s.cfg.Tree.Walk(root, func(path model.Path) bool { return !wholes[path] }, func(c *tree.Context) bool {
 		wholes[c.Path] = s.cfg.Kinds[c.Schema.Kind].Whole
-		if isRecorded(c.Schema.Kind) && !maintenance.IsLiveRecord(c) {
+		if isRecorded(c.Schema.Kind) && !s.cfg.Kinds.IsRecord(c) {
 			gone = append(gone, *c)
 		}
 		return true
@@ -136,7 +135,7 @@ func (d *entryBuilder) create(c *store.Create) {
 		return
 	}
 	after := withSettings(&tree.Context{ID: c.ID, Path: c.Path, Schema: schema}, c.Settings)
-	if maintenance.IsLiveRecord(after) { // an undo must not change the past either
+	if d.cfg.Kinds.IsRecord(after) { // an undo must not change the past either
 		return
 	}
 	e := d.add(opCreate, after)

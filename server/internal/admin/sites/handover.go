@@ -83,7 +83,8 @@ func (h *handover) run(ctx context.Context) error {
 	created, err := h.awaitNew(ctx)
 	if err == nil && !h.cfg.History.HasHeir(old.ID) {
 		if err = h.catchUp(ctx); err == nil {
-			err = h.cfg.History.HandOver(ctx, h.old, &created, batchText(h.batch), append(h.changesOf(h.meters), row(audit.OutcomeDone)))
+			also := append(h.changesOf(h.meters), h.cfg.Router.MoveRecord(old.Path, h.move.To, old.Schema.Kind), row(audit.OutcomeDone))
+			err = h.cfg.History.HandOver(ctx, h.old, &created, batchText(h.batch), also)
 		}
 	}
 	if err != nil {

@@ -6,7 +6,6 @@ import (
 
 	"banyan/access"
 	"banyan/model"
-	"banyan/server/internal/alerting/maintenance"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/references"
 	"banyan/server/internal/core/router"
@@ -51,7 +50,7 @@ func (h *handover) carry(ctx context.Context, dryRun bool) (carried []tree.Conte
 			case isOwner && hasNewRoot && declared.Traits.Carried:
 				reason := h.carryOne(ctx, dryRun, &c, mentions, root, newRoot)
 				h.noteMentions(&c, mentions, reason)
-				if reason == "" && !maintenance.IsLiveRecord(&c) { // a record stays, for the old path
+				if reason == "" && !h.cfg.Kinds.IsRecord(&c) { // a record stays, for the old path
 					carried = append(carried, c)
 				}
 			default:

@@ -42,7 +42,7 @@ func Module(cfg Config) controller.Module {
 	s := &windows{cfg: cfg}
 	s.authors = runas.NewMonitor(cfg.Env, func(kind string) bool { return kind == Kind }, s.authorProblem)
 	kind := controller.Kind{
-		Controller: s, Implied: implied, Folder: cfg.Folder,
+		Controller: s, Implied: implied, IsRecord: isLiveRecord, Folder: cfg.Folder,
 		Supplies: map[string]controller.Supplier{
 			"from": s.start, "timezone": controller.NodeZone("at"), schedule.SettingEndedEarly: controller.ByOthers,
 		},

@@ -99,7 +99,7 @@ func (s *windows) updateReach(ctx context.Context, c *tree.Context) error {
 var ErrOnlyOwnerKnows = errors.New("only the window's own node knows what it has covered")
 
 // ParsePast reads a window or a record of any tier for reports, or returns nil if it counts for nothing.
-// Its Covers says what it covered then, in this node's tree. It must not be used to silence alerts.
+// Its Covered says what it covered then, in this node's tree. It must not be used to silence alerts.
 func ParsePast(c *tree.Context, subject *access.Subject) (*Window, error) {
 	w, err := Parse(c.Path, c.SettingNamed)
 	if err != nil || w.reach == reachNone {

@@ -1,21 +1,17 @@
 package maintenance
 
 import (
-	"crypto/rand"
 	"slices"
-	"strings"
 	"time"
 
 	"banyan/model"
 	"banyan/server/internal/alerting/maintenance/schedule"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/runas"
-	"banyan/store"
 	"banyan/tree"
 )
 
-// A record is an ended window that the node stores beside one whose past a change or a removal would
-// rewrite. Being a window, it has the same rights, exports and moves, so every tier can report from it.
+// The record of a window is an ended window, so every tier can report from it. See controller.RecordPath.
 
 const (
 	// endSlack is how far a change may reach back without a record. A client that ends a window "now"
@@ -47,9 +43,9 @@ func Origin(path model.Path, get func(string) model.Value) model.Path {
 
 func isRecord(c *tree.Context) bool { return c.SettingNamed(settingRecordOf).Text() != "" }
 
-// IsLiveRecord reports whether a context is a record of past maintenance that reports count. Settings
+// isLiveRecord reports whether a context is a record of past maintenance that reports count. Settings
 // files and undo leave it alone.
-func IsLiveRecord(c *tree.Context) bool {
+func isLiveRecord(c *tree.Context) bool {
 	return c.Schema.Kind == Kind && isRecord(c) && c.SettingNamed(settingEnabled).Bool()
 }
 
@@ -58,7 +54,7 @@ func isWritten(setting string) bool {
 }
 
 func implied(c *tree.Context, setting string) bool {
-	return runas.Implied(c, setting) || isWritten(setting) || IsLiveRecord(c)
+	return runas.Implied(c, setting) || isWritten(setting) || isLiveRecord(c)
 }
 
 // pastOf returns the starts and the ends of the times for which a window counts, up to a time.
@@ -133,7 +129,7 @@ func (s *windows) isRestored(p *controller.Proposal) bool {
 
 func recordsOf(p *controller.Proposal) []tree.Context {
 	return slices.DeleteFunc(controller.DirectlyBelow(p.Tree, p.Path.Parent()), func(c tree.Context) bool {
-		return !IsLiveRecord(&c) || Origin(c.Path, c.SettingNamed) != p.Path
+		return !isLiveRecord(&c) || Origin(c.Path, c.SettingNamed) != p.Path
 	})
 }
 
@@ -162,24 +158,12 @@ func (s *windows) record(p *controller.Proposal, get settings, until model.Time)
 		get = with(get, runas.SettingPrincipal, model.Value{})
 	}
 
-	path, err := p.Path.Parent().Child("past-" + s.cfg.Now().UTC().Format("20060102-") + strings.ToLower(rand.Text()[:8]))
+	path, err := controller.RecordPath(p.Path, s.cfg.Now())
 	if err != nil {
 		return err
 	}
-	s.create(p, path, with(get, settingRecordOf, model.String(p.Path.Base())))
+	s.cfg.CreateAlso(p, path, Kind, with(get, settingRecordOf, model.String(p.Path.Base())))
 	return nil
-}
-
-// create has a proposal create a record too.
-func (s *windows) create(p *controller.Proposal, path model.Path, get settings) {
-	current := s.cfg.Kinds[Kind].Schema
-	create := store.Create{ID: s.cfg.Commits.NewID(), Path: path, Schema: current.Hash}
-	for _, declared := range current.Settings {
-		if value := get(declared.Name); !value.IsNone() && !value.Equal(declared.Default) {
-			create.Settings = append(create.Settings, store.Setting{Name: declared.Name, Value: value})
-		}
-	}
-	p.Also = append(p.Also, store.PutSchema{Schema: current}, create)
 }
 
 // checkRecord lets a record only be switched off or on, and removed once it is off. It outlasts its folder.
@@ -187,9 +171,9 @@ func (s *windows) checkRecord(p *controller.Proposal) error {
 	isRemoval := p.Op == controller.OpRemove
 	changesMore := slices.ContainsFunc(p.Settings, func(a model.Argument) bool { return a.Name != settingEnabled })
 	switch {
-	case p.Along && IsLiveRecord(p.At):
-		s.create(p, p.Path, p.At.SettingNamed)
-	case changesMore, isRemoval && IsLiveRecord(p.At):
+	case p.Along && isLiveRecord(p.At):
+		s.cfg.CreateAlso(p, p.Path, Kind, p.At.SettingNamed)
+	case changesMore, isRemoval && isLiveRecord(p.At):
 		return &model.Error{
 			Kind: model.KindConflict, Detail: "it is a record of past maintenance, which availability reports count",
 			Remedy: "to count its time as downtime again, set enabled=false; you can then remove it",

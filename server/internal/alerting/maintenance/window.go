@@ -9,6 +9,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/maintenance/schedule"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/references"
 	"banyan/server/internal/core/runas"
 	"banyan/server/internal/core/subjects"
 	"banyan/tree"
@@ -55,6 +56,15 @@ func (w *Window) Covers(d *access.Decider, c *tree.Context) bool {
 	return w.selects(c.Path) && w.authorMayOperate(d, access.Entity{Path: c.Path, Kind: c.Schema.Kind})
 }
 
+// Covered is Covers for the path that a context had during a stay.
+func (w *Window) Covered(d *access.Decider, c *tree.Context, stay *references.Stay) bool {
+	selected := slices.ContainsFunc(w.patterns, func(now model.Pattern) bool {
+		_, matches := stay.Match(now, func(then model.Pattern) bool { return selects(then, stay.Path) })
+		return matches
+	})
+	return selected && w.authorMayOperate(d, access.Entity{Path: c.Path, Kind: c.Schema.Kind})
+}
+
 // AuthorPresent reports whether the window still has an author. An author who no longer sees a part
 // of what it covers keeps the rest.
 func (w *Window) AuthorPresent(t controller.View, d *access.Decider) bool {
@@ -65,10 +75,14 @@ func (w *Window) authorMayOperate(d *access.Decider, e access.Entity) bool {
 	return w.author == nil || d.Decide(access.Question{Principal: w.author.Principal, Entity: e, Need: model.RightOperate}).Allowed
 }
 
-// selects reports whether a pattern matches the path or one of its ancestors.
 func (w *Window) selects(path model.Path) bool {
+	return slices.ContainsFunc(w.patterns, func(p model.Pattern) bool { return selects(p, path) })
+}
+
+// selects reports whether a pattern matches a path or one of its ancestors.
+func selects(pattern model.Pattern, path model.Path) bool {
 	for ; ; path = path.Parent() {
-		if slices.ContainsFunc(w.patterns, func(p model.Pattern) bool { return p.Matches(path) }) {
+		if pattern.Matches(path) {
 			return true
 		}
 		if path.IsRoot() {

@@ -49,8 +49,8 @@ type Hub struct {
 	profilesIn  func(controller.View) *profiles.Registry
 	driversWith func(*profiles.Registry) []devices.Driver
 
-	// Succession checks and sets devices.SettingEarlier in a proposal. It is set before the hub runs, and may be nil.
-	Succession func(context.Context, *controller.Proposal) error
+	// Succession is set before the hub runs, and may be nil.
+	Succession Succession
 	// FolderCalls are the functions of /devices that other modules implement. It is set before the hub runs.
 	FolderCalls map[string]controller.SystemCall
 
@@ -346,7 +346,7 @@ func (h *Hub) Check(ctx context.Context, p *controller.Proposal) error {
 		return err
 	}
 	if h.Succession != nil {
-		if err := h.Succession(ctx, p); err != nil {
+		if err := h.Succession.CheckSuccession(ctx, p); err != nil {
 			return err
 		}
 	}

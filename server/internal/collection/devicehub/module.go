@@ -31,7 +31,7 @@ func (h *Hub) Module() controller.Module {
 		Metrics: []prometheus.Collector{&deviceMetrics{h}},
 	}
 	for _, schema := range h.Manager.Schemas() {
-		kind := controller.Kind{Controller: h, Whole: true, Folder: controller.DevicesPath, Movable: true, Implied: isImplied}
+		kind := controller.Kind{Controller: h, Whole: true, Folder: controller.DevicesPath, Movable: true, Implied: isImplied, Arrives: h.arrives}
 		if schema.Kind == push.Kind {
 			kind.Supplies = map[string]controller.Supplier{push.SettingTimezone: controller.NodeZone(push.SettingHours)}
 		}
@@ -62,3 +62,16 @@ func (h *Hub) identitySetting(kind string) string {
 func (h *Hub) Count() int { return h.Manager.Stats().Devices }
 
 func isImplied(_ *tree.Context, setting string) bool { return setting == devices.SettingEarlier }
+
+// Succession decides devices.SettingEarlier, for a proposal and for a device that moves.
+type Succession interface {
+	CheckSuccession(ctx context.Context, p *controller.Proposal) error
+	EarlierAt(ctx context.Context, c *tree.Context, to model.Path) ([]model.Argument, error)
+}
+
+func (h *Hub) arrives(ctx context.Context, c *tree.Context, to model.Path) ([]model.Argument, error) {
+	if h.Succession == nil {
+		return nil, nil
+	}
+	return h.Succession.EarlierAt(ctx, c, to)
+}

@@ -145,6 +145,10 @@ type Kind struct {
 	// Movable means that the controller tracks its contexts by ID, so that they can move within
 	// Folder.
 	Movable bool
+	// IsRecord implements Kinds.IsRecord. It may be nil.
+	IsRecord func(c *tree.Context) bool
+	// Arrives returns the implied settings that a context gets when it moves to a path. It may be nil.
+	Arrives func(ctx context.Context, c *tree.Context, to model.Path) ([]model.Argument, error)
 	// Foreign, if not nil, describes a setting that holds paths of other nodes' trees.
 	Foreign *ForeignPaths
 }

@@ -1,5 +1,6 @@
 // Package references finds the paths and patterns in settings, and rewrites them for a move. It has
-// no state: the router decides what the caller may change, and commits it.
+// no state: the router decides what the caller may change, and commits it. From a list of moves, it also
+// tells where a context was, and what a pattern named, at an earlier time.
 //
 // A path or pattern that names the moved context, or something below it, is rewritten. A pattern
 // that only matches it, such as /devices/lab/**, describes a location and is left alone: a device

@@ -52,6 +52,11 @@ func (b *batch) move(ctx context.Context, request *Request, e *Edit) error {
 	if r.Has(e.To) || r.hasBelow(e.To) {
 		return &model.Error{Kind: model.KindExists, Detail: "the new path is in use", Remedy: "give the full new path, including the name"}
 	}
+	kind := ""
+	if len(mounts) == 0 {
+		kind = c.Schema.Kind
+	}
+	b.changes = append(b.changes, r.MoveRecord(e.Path, e.To, kind))
 	return b.moveMounts(ctx, mounts)
 }
 
@@ -83,6 +88,26 @@ func (b *batch) moveContext(ctx context.Context, request *Request, c *tree.Conte
 		}
 	}
 	b.changes = append(b.changes, store.Move{Target: controller.Target(c), Path: to, Expected: request.Expected})
+	return b.arrive(ctx, own)
+}
+
+// arrive adds the settings that the node gives some moved contexts at their new paths.
+func (b *batch) arrive(ctx context.Context, own []tree.Context) error {
+	for i := range own {
+		c := &own[i]
+		arrives := b.router.Kinds[c.Schema.Kind].Arrives
+		if arrives == nil {
+			continue
+		}
+		path, _ := b.moved.NewPath(c.Path) // checkMoved has refused one that is too long
+		settings, err := arrives(ctx, c, path)
+		if err != nil {
+			return err
+		}
+		if len(settings) > 0 {
+			b.changes = append(b.changes, store.Set{Target: store.ByID(c.ID), Settings: toSettings(settings)})
+		}
+	}
 	return nil
 }
 

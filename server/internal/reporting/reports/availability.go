@@ -35,7 +35,7 @@ func (r *run) availability(ctx context.Context) error {
 		return err
 	}
 
-	windows, err := r.windows(all)
+	windows, err := r.windows(ctx, all)
 	if err != nil {
 		return err
 	}

@@ -57,7 +57,10 @@ func (r *run) consumption(ctx context.Context) error {
 	}
 	usage := make([][]tally.Usage, len(all))
 	changes := r.meterChanges(all)
-	meterings := r.meterings(all)
+	meterings, err := r.meterings(ctx, all)
+	if err != nil {
+		return err
+	}
 	err = inParallel(ctx, len(all), func(ctx context.Context, i int) (err error) {
 		usage[i], err = r.meter(ctx, all[i], meterings[i], changes[all[i]])
 		if gone := all[i].removed; err == nil && !gone.IsZero() {

@@ -2,11 +2,13 @@ package reports
 
 import (
 	"cmp"
+	"context"
 	"slices"
 
 	"banyan/internal/units"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/references"
 	"banyan/server/internal/reporting/meterscope"
 	"banyan/server/internal/reporting/reports/document"
 	"banyan/server/internal/reporting/reports/tally"
@@ -25,12 +27,15 @@ type metering struct {
 }
 
 // cut returns the part of a period for which the metering holds. Its length may be negative.
-func (m *metering) cut(p tally.Period) tally.Period {
-	if from := m.from.Std(); m.from != 0 && from.After(p.From) {
-		p.From = from.In(p.From.Location())
+func (m *metering) cut(p tally.Period) tally.Period { return cut(p, m.from, m.until) }
+
+// cut returns the part of a period between two times, of which zero is no bound.
+func cut(p tally.Period, from, until model.Time) tally.Period {
+	if from != 0 && from.Std().After(p.From) {
+		p.From = from.Std().In(p.From.Location())
 	}
-	if until := m.until.Std(); m.until != 0 && until.Before(p.Until) {
-		p.Until = until.In(p.Until.Location())
+	if until != 0 && until.Std().Before(p.Until) {
+		p.Until = until.Std().In(p.Until.Location())
 	}
 	return p
 }
@@ -41,6 +46,7 @@ type declaration struct {
 	context   tree.Context
 	patterns  []model.Pattern
 	variables []string
+	made      model.Time // its paths are those of that time, or of a later one
 }
 
 // declarations returns the meter-type declarations of all tiers. Like meter changes, they apply
@@ -56,8 +62,12 @@ func (r *run) declarations() (all []declaration) {
 
 	for _, c := range found {
 		d := declaration{context: c, patterns: meterscope.Patterns(&c), variables: controller.SplitList(c.SettingNamed(settingVariables).Text())}
+		d.made, d.from = c.SettingNamed(settingMade).Time(), c.SettingNamed(settingEnded).Time()
 		for _, get := range slices.Backward(append(earlierVersions(c.SettingNamed), c.SettingNamed)) {
 			d.metering = metering{from: get(settingFrom).Time(), until: d.from, superseded: d.from != 0}
+			if ended := c.SettingNamed(settingEnded).Time(); ended != 0 {
+				d.until = min(d.until, ended)
+			}
 			parsed, err := parseDeclaration(get)
 			if d.unclear = err != nil; !d.unclear {
 				d.Declaration = parsed
@@ -68,16 +78,17 @@ func (r *run) declarations() (all []declaration) {
 	return all
 }
 
-// specificity is 0 if a declaration does not select a series. Otherwise it is higher for a longer
+// specificity is 0 if a declaration does not select a series at a time. Otherwise it is higher for a longer
 // path before the first wildcard, and then for a variable that is named in full.
-func (d *declaration) specificity(s *series) (rank int) {
+func (d *declaration) specificity(s *series, at model.Time) (rank int) {
 	if !meterscope.Reaches(&d.context, &s.Context) || !slices.ContainsFunc(d.variables, func(v string) bool { return matches(v, s.Name) }) {
 		return 0
 	}
 
+	stay := s.stays.At(max(at, d.made))
 	for _, pattern := range d.patterns {
-		if pattern.Matches(s.Path) {
-			rank = max(rank, 2*len(pattern.Prefix().String()))
+		if then, matches := stay.Match(pattern, func(p model.Pattern) bool { return p.Matches(stay.Path) }); matches {
+			rank = max(rank, 2*len(then.Prefix().String()))
 		}
 	}
 	if rank > 0 && slices.Contains(d.variables, s.Name) {
@@ -98,10 +109,10 @@ func (r *run) declaredAt(s *series, all []declaration, at model.Time) metering {
 	chosen, best := metering{Declaration: r.declared}, 0
 	for i := range all {
 		d := &all[i]
-		if holds := d.from <= at && (d.until == 0 || at < d.until); !holds {
+		rank := d.specificity(s, at)
+		if holds := d.from <= at && (d.until == 0 || at < d.until); !holds || rank == 0 {
 			continue
 		}
-		rank := d.specificity(s)
 		switch order := cmp.Or(cmp.Compare(rank, best), cmp.Compare(d.from, chosen.from)); {
 		case order > 0:
 			chosen, best = d.metering, rank
@@ -116,10 +127,13 @@ func (r *run) declaredAt(s *series, all []declaration, at model.Time) metering {
 func (r *run) erasOf(s *series, all []declaration) (eras []metering) {
 	var own []declaration
 	starts := []model.Time{0}
+	for _, stay := range s.stays {
+		starts = append(starts, stay.From)
+	}
 	for i := range all {
-		if all[i].specificity(s) > 0 {
+		if slices.ContainsFunc(s.stays, func(stay references.Stay) bool { return all[i].specificity(s, stay.From) > 0 }) {
 			own = append(own, all[i])
-			starts = append(starts, all[i].from)
+			starts = append(starts, all[i].from, all[i].until)
 		}
 	}
 
@@ -141,8 +155,13 @@ func (r *run) erasOf(s *series, all []declaration) (eras []metering) {
 
 // meterings decides how each series is counted, and notes that in the document. It changes the unit
 // of a power series to the unit of its consumption.
-func (r *run) meterings(all []*series) [][]metering {
+func (r *run) meterings(ctx context.Context, all []*series) ([][]metering, error) {
 	declarations := r.declarations()
+	if len(declarations) > 0 {
+		if err := r.locate(ctx, all); err != nil {
+			return nil, err
+		}
+	}
 	meterings := make([][]metering, len(all))
 	byType := map[tally.Type][]string{}
 	var disputed, superseded []string
@@ -184,7 +203,7 @@ func (r *run) meterings(all []*series) [][]metering {
 		}
 	}
 	if len(superseded) > 0 {
-		r.doc.Notes = append(r.doc.Notes, "Counted as their meter-type was before it changed; to correct the past, set its from: "+document.Some(slices.Compact(superseded))+".")
+		r.doc.Notes = append(r.doc.Notes, "Counted as their meter-type was before it changed or was removed; to correct the past, set its from, or remove its record: "+document.Some(slices.Compact(superseded))+".")
 	}
-	return meterings
+	return meterings, nil
 }

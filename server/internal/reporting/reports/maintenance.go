@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"time"
@@ -67,19 +68,20 @@ func (r *run) selectedWindows() (known, unclear []window) {
 }
 
 // windows returns the selected windows that were in effect during the period for some of the series.
-func (r *run) windows(all []*series) ([]window, error) {
+func (r *run) windows(ctx context.Context, all []*series) ([]window, error) {
 	if len(r.maintenance) == 0 {
 		return nil, nil
 	}
 	known, unclear := r.selectedWindows()
 	if len(known)+len(unclear) == 0 {
 		r.doc.Warn("No maintenance window matches the setting %s, so no time is left out.", settingMaintenance)
+		return nil, nil
+	}
+	if err := r.locate(ctx, all); err != nil {
+		return nil, err
 	}
 	concernsReport := func(w *window) bool {
-		for range w.Spans(r.period.From, r.period.Until) {
-			return slices.ContainsFunc(all, func(s *series) bool { return r.covered(w, s) })
-		}
-		return false
+		return w.occursIn(r.period) && slices.ContainsFunc(all, func(s *series) bool { return slices.ContainsFunc(r.covered(w, s), w.occursIn) })
 	}
 	known = slices.DeleteFunc(known, func(w window) bool { return !concernsReport(&w) })
 
@@ -109,8 +111,24 @@ func (r *run) windows(all []*series) ([]window, error) {
 	return known, nil
 }
 
-func (r *run) covered(w *window, s *series) bool {
-	return w.home.Contains(s.Path) && w.Covers(r.authorizer, &s.Context)
+func (w *window) occursIn(p tally.Period) bool {
+	for range w.Spans(p.From, p.Until) {
+		return true
+	}
+	return false
+}
+
+// covered returns the parts of the period for which a series had a path that a window covers. An excuse
+// names the paths of the time when it was made.
+func (r *run) covered(w *window, s *series) (parts []tally.Period) {
+	for _, stay := range s.stays {
+		judged := s.stays.At(max(stay.From, w.Excused))
+		isAtHome := w.home.Contains(s.Path) || judged.IsWithin(w.home)
+		if part := cut(r.period, stay.From, stay.Until); part.Length() > 0 && isAtHome && w.Covered(r.authorizer, &s.Context, judged) {
+			parts = append(parts, part)
+		}
+	}
+	return parts
 }
 
 // exclude leaves out the times when a series was in maintenance. It returns how much of that counts only
@@ -118,11 +136,16 @@ func (r *run) covered(w *window, s *series) bool {
 func (r *run) exclude(windows []window, u *observer) (excused time.Duration) {
 	var all, inEffect []tally.Period
 	for i := range windows {
-		if w := &windows[i]; r.covered(w, u.series) {
-			all = append(all, w.spans...)
-			if w.Excused == 0 {
-				inEffect = append(inEffect, w.spans...)
+		w, first := &windows[i], len(all)
+		for _, part := range r.covered(w, u.series) {
+			for _, span := range w.spans {
+				if span = cut(span, model.TimeOf(part.From), model.TimeOf(part.Until)); span.Length() > 0 {
+					all = append(all, span)
+				}
 			}
+		}
+		if w.Excused == 0 {
+			inEffect = append(inEffect, all[first:]...)
 		}
 	}
 	u.Exclude(all)

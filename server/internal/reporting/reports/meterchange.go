@@ -99,10 +99,10 @@ func mayConfigure(p *controller.Proposal, meter model.Address) bool {
 // meterChanges returns the recorded changes of each counter, in order. They apply whether or not the
 // user may see their contexts, because they reveal only readings of a counter that the user may read.
 func (r *run) meterChanges(all []*series) map[*series][]tally.Change {
-	byAddress := map[model.Address]*series{}
+	byAddress := map[model.Address][]*series{} // the latest first
 	found := map[*series][]tally.Change{}
 	for _, s := range all {
-		byAddress[s.address()] = s
+		byAddress[s.address()] = append(byAddress[s.address()], s)
 	}
 	r.cfg.Tree.Walk(model.Root, nil, func(c *tree.Context) bool {
 		if c.Schema.Kind != kindMeterChange {
@@ -111,7 +111,12 @@ func (r *run) meterChanges(all []*series) map[*series][]tally.Change {
 		change := tally.Change{
 			At: c.SettingNamed(settingTime).Time().Std(), Old: c.SettingNamed(settingOldReading).Float64(), New: c.SettingNamed(settingNewReading).Float64(),
 		}
-		s := meterOf(c, byAddress)
+		var s *series
+		for i, meter := range meterOf(c, byAddress) {
+			if i == 0 || meter.removed.After(change.At) {
+				s = meter
+			}
+		}
 		happened := change.At.Unix() > 0 && !change.At.After(r.cfg.Now())
 		validReadings := finite(change.Old) && finite(change.New)
 		if s != nil && happened && validReadings {
@@ -129,16 +134,16 @@ func (r *run) meterChanges(all []*series) map[*series][]tally.Change {
 	return found
 }
 
-// meterOf finds the counter of a change. A mounted change has the address that the counter has at
+// meterOf finds the counters that have had the address of a change. A mounted change has the address that the counter has at
 // the change's owner, and applies only to what is mounted through that node.
-func meterOf(c *tree.Context, byAddress map[model.Address]*series) *series {
+func meterOf(c *tree.Context, byAddress map[model.Address][]*series) []*series {
 	text := c.SettingNamed(settingMeter).Text()
 	for mount := c.Path.Parent(); ; mount = mount.Parent() {
 		if controller.Own(c) {
 			mount = model.Root
 		}
 		at, err := model.ParseAddress(strings.TrimSuffix(mount.String(), "/") + text)
-		if s := byAddress[at]; err == nil && s != nil && meterscope.Reaches(c, &s.Context) {
+		if s := byAddress[at]; err == nil && s != nil && meterscope.Reaches(c, &s[0].Context) {
 			return s
 		} else if mount.IsRoot() {
 			return nil

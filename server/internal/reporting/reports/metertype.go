@@ -48,6 +48,8 @@ var meterTypeSchema = model.Schema{
 		model.EmptyOption(settingFrom, model.Plain, model.TypeTime, "Since when the meters have been of this type; empty is always. The node sets it if the type changes after its first day."),
 		model.EmptyOption(settingChanged, model.Plain, model.TypeTime, "Written by the node: when the type was last changed."),
 		model.Option(settingEarlier, model.Plain, model.TableValue(&model.Table{Columns: versionColumns}), "Written by the node: the types that held before from."),
+		model.EmptyOption(settingMade, model.Plain, model.TypeTime, "Written by the node: when it was declared. For the time before, it selects the meters by the paths that they had then."),
+		model.EmptyOption(settingEnded, model.Plain, model.TypeTime, "Written by the node: set if this is the record of a declaration that was removed or narrowed at that time."),
 	},
 }
 
@@ -88,9 +90,9 @@ type meterTypes struct {
 
 func meterTypeKind(env controller.Env) controller.Declaration {
 	return controller.Declaration{Schema: meterTypeSchema, Kind: controller.Kind{
-		Controller: meterTypes{env: env}, Folder: Root, Supplies: map[string]controller.Supplier{settingFrom: controller.ByOthers},
-		Implied: func(_ *tree.Context, setting string) bool {
-			return setting == settingChanged || setting == settingEarlier
+		Controller: meterTypes{env: env}, Folder: Root, IsRecord: isRecord, Supplies: map[string]controller.Supplier{settingFrom: controller.ByOthers},
+		Implied: func(c *tree.Context, setting string) bool {
+			return slices.Contains([]string{settingChanged, settingEarlier, settingMade, settingEnded}, setting) || isRecord(c)
 		},
 	}}
 }
@@ -99,7 +101,10 @@ func meterTypeKind(env controller.Env) controller.Declaration {
 // change, because a declaration affects everybody's reports of those meters.
 func (m meterTypes) Check(_ context.Context, p *controller.Proposal) error {
 	if p.At != nil {
-		if err := mayDeclare(p, meterscope.Patterns(p.At)); err != nil || p.Op == controller.OpRemove {
+		if err := mayDeclare(p, meterscope.Patterns(p.At)); err != nil {
+			return err
+		}
+		if err := m.keepRecord(p); err != nil || p.Op == controller.OpRemove {
 			return err
 		}
 	}

@@ -1,18 +1,22 @@
 package reports
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/reporting/meterscope"
+	"banyan/tree"
 )
 
 const (
 	settingFrom    = "from"
 	settingChanged = "changed"
 	settingEarlier = "earlier"
+	settingMade    = "made"
+	settingEnded   = "ended"
 
 	// correctionTime is how long after a declaration was made or changed a further change is a correction
 	// of it, rather than a change of the meter.
@@ -56,6 +60,9 @@ func (m meterTypes) keepVersion(p *controller.Proposal) {
 	now := model.TimeOf(m.env.Now().Truncate(time.Second))
 	if p.At == nil {
 		set(settingChanged, model.Instant(now))
+		if m.env.Releases.CanStore(meterscope.Kind, settingMade) && p.Restores.IsZero() {
+			set(settingMade, model.Instant(model.TimeOf(m.env.Now())))
+		}
 		return
 	}
 
@@ -79,4 +86,40 @@ func (m meterTypes) keepVersion(p *controller.Proposal) {
 		}
 	}
 	set(settingEarlier, model.TableValue(table))
+}
+
+// isRecord reports whether a meter-type is the record of one that was removed or narrowed.
+func isRecord(c *tree.Context) bool { return !c.SettingNamed(settingEnded).IsNone() }
+
+// keepRecord stores what a declaration has said so far beside it, if a proposal takes a meter away from it,
+// unless that is a correction. A record outlasts its folder, and is deleted only by itself.
+func (m meterTypes) keepRecord(p *controller.Proposal) error {
+	before, now := p.At.SettingNamed, m.env.Now().Truncate(time.Second)
+	if isRecord(p.At) {
+		if p.Along {
+			m.env.CreateAlso(p, p.Path, meterscope.Kind, before)
+		}
+		return nil
+	}
+
+	drops := func(setting string) bool {
+		after := controller.SplitList(p.After(setting).Text())
+		return slices.ContainsFunc(controller.SplitList(before(setting).Text()), func(item string) bool { return !slices.Contains(after, item) })
+	}
+	isCorrection := now.Sub(cmp.Or(before(settingMade).Time(), before(settingChanged).Time()).Std()) < correctionTime
+	narrows := p.Op == controller.OpRemove || drops(settingPaths) || drops(settingVariables)
+	if !narrows || isCorrection || !m.env.Releases.CanStore(meterscope.Kind, settingEnded) {
+		return nil
+	}
+	path, err := controller.RecordPath(p.Path, now)
+	if err != nil {
+		return err
+	}
+	m.env.CreateAlso(p, path, meterscope.Kind, func(name string) model.Value {
+		if name == settingEnded {
+			return model.Instant(model.TimeOf(now))
+		}
+		return before(name)
+	})
+	return nil
 }

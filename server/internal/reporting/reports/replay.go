@@ -32,7 +32,11 @@ func (r *run) fetch(ctx context.Context, s *series, from, until, step int64, lim
 		s.unanswered = true
 		return &archive.Result{}, nil
 	}
-	all, err := r.cfg.History.Fetch(ctx, r.who, &history.Request{Addresses: []model.Address{s.address()}, From: []int64{from}, Until: until, Step: step, Limit: limit})
+	q := &history.Request{Addresses: []model.Address{s.address()}, From: []int64{from}, Until: until, Step: step, Limit: limit}
+	if s.succeeded {
+		q.Left = s.ID
+	}
+	all, err := r.cfg.History.Fetch(ctx, r.who, q)
 	if err != nil {
 		return nil, err
 	}

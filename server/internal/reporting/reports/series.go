@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/core/references"
 	"banyan/server/internal/reporting/reports/document"
 	"banyan/server/internal/timeseries/history"
 )
@@ -18,7 +19,9 @@ const maxSeries = 10_000
 type series struct {
 	*subject
 	*model.Variable
-	removed time.Time // when its history ends; zero if it still exists
+	removed   time.Time        // when its history ends; zero if it still exists
+	succeeded bool             // as in history.Removed
+	stays     references.Stays // set by locate
 
 	// The fields below are set while it is read.
 	unanswered  bool // its owner did not answer
@@ -64,8 +67,33 @@ func (r *run) seriesOf(ctx context.Context, entries func(*model.Schema) []string
 	return all, nil
 }
 
-// withRemoved adds removed series, and sorts the result by path. History is read by address, so a
-// removed series cannot be read if another one now has its address.
+// locate finds the paths that some series have had since the period began.
+func (r *run) locate(ctx context.Context, all []*series) error {
+	if len(all) == 0 {
+		return nil
+	}
+	below := all[0].Path
+	for _, s := range all {
+		for !below.Contains(s.Path) {
+			below = below.Parent()
+		}
+	}
+	past, partial, err := r.cfg.History.Moves(ctx, below, r.period.From)
+	if partial {
+		r.doc.Warn("Not all nodes have listed their moves, so the past of a moved device may be judged by its present path.")
+	}
+	for _, s := range all {
+		var removed model.Time
+		if !s.removed.IsZero() {
+			removed = model.TimeOf(s.removed)
+		}
+		s.stays = past.Stays(s.Path, removed)
+	}
+	return err
+}
+
+// withRemoved adds removed series, and sorts the result by path. History is read by address, so a removed
+// series cannot be read if another one now has its address, unless that belongs to another device.
 func (r *run) withRemoved(all, removed []*series) []*series {
 	type identity struct {
 		model.ContextID
@@ -80,7 +108,7 @@ func (r *run) withRemoved(all, removed []*series) []*series {
 	for _, s := range removed {
 		switch id := (identity{s.ID, s.Name}); {
 		case seen[id] && !s.ID.IsZero(): // it is mounted twice
-		case taken[s.address()]:
+		case taken[s.address()] && !s.succeeded:
 			hidden = append(hidden, s.address().String())
 		default:
 			all = append(all, s)
@@ -107,7 +135,7 @@ func (r *run) removedSeries(ctx context.Context, entries func(*model.Schema) []s
 	var lost []string
 	byContext := map[place][]history.Removed{}
 	for _, root := range r.roots() {
-		list, incomplete, err := r.cfg.History.RemovedAndGaps(ctx, r.who, root, func(gone *history.Removed) bool {
+		list, incomplete, err := r.cfg.History.AllRemoved(ctx, r.who, root, func(gone *history.Removed) bool {
 			lostInPeriod := gone.LeftOut() == "" && gone.Until > r.period.From.UnixMilli() && gone.From < r.period.Until.UnixMilli()
 			return !gone.IsGap() || lostInPeriod && root.Contains(gone.Context.Path)
 		})
@@ -140,7 +168,7 @@ func (r *run) removedSeries(ctx context.Context, entries func(*model.Schema) []s
 		s.names = entries(s.Schema)
 		for _, gone := range list {
 			if slices.Contains(s.names, gone.Variable.Name) && gone.Until > r.period.From.UnixMilli() && gone.From < r.period.Until.UnixMilli() {
-				found = append(found, &series{subject: s, Variable: gone.Variable, removed: time.UnixMilli(gone.Until).In(r.at.Location())})
+				found = append(found, &series{subject: s, Variable: gone.Variable, succeeded: gone.Succeeded, removed: time.UnixMilli(gone.Until).In(r.at.Location())})
 			}
 		}
 	}

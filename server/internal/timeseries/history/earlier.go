@@ -19,7 +19,8 @@ const handoverMargin = archive.Hour / 6
 // only coarser rollups than the answer, it returns the step with which to ask again, and otherwise 0.
 func (r *resolver) addEarlier(ctx context.Context, q *Request, wanted []source, out []Series) (step int64, err error) {
 	rules := *r.copies.Load()
-	if len(rules) == 0 && len(r.handovers.index.Load().lineages) == 0 && !q.Earlier {
+	hasNone := len(rules) == 0 && len(r.handovers.index.Load().lineages) == 0 && !q.Earlier
+	if hasNone || !q.Left.IsZero() { // what is known by path belongs to the latest device there
 		return 0, nil
 	}
 
@@ -82,7 +83,8 @@ func (r *resolver) earlierSources(ctx context.Context, current *source, from int
 	for _, o := range orphans.at(current.key.Address) {
 		key := archive.KeyOf(o.Context, o.Variable)
 		fits := key.Kind == current.key.Kind && codec.Continues(key.Type, current.key.Type) && key.Context != current.key.Context
-		if fits && from <= o.Until && !isApart && !r.isHandedOver(r.who, key.Context, o.Variable) {
+		isOfAnother := isApart || r.leftBy(ctx, key.Context, key.Address) != nil
+		if fits && from <= o.Until && !isOfAnother && !r.isHandedOver(r.who, key.Context, o.Variable) {
 			found = append(found, source{key: key, unit: o.Variable.Unit, orphan: true})
 		}
 	}

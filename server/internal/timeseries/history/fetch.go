@@ -50,6 +50,8 @@ type Request struct {
 	Silent bool
 	// Earlier includes the history that an earlier device has left at the same address.
 	Earlier bool
+	// Left selects the series that a removed context has left at the address, for one that is Removed.Succeeded.
+	Left model.ContextID
 	// Verbatim and Counted select those modes of package cadence, instead of Held.
 	Verbatim, Counted bool
 	// Steps limits the answer to the samples that a query at those steps needs. Counted overrides it.
@@ -128,7 +130,7 @@ func (h *History) Fetch(ctx context.Context, who access.Principal, q *Request) (
 		return nil, err
 	}
 	wanted := make([]source, len(q.Addresses))
-	finder := &resolver{History: h, who: who, op: "history"}
+	finder := &resolver{History: h, who: who, op: "history", left: q.Left}
 	for i, at := range q.Addresses {
 		c, v, gone, err := finder.find(ctx, at)
 		kind := model.KindOf(err)

@@ -58,6 +58,9 @@ func addressFrom(root model.Path, text string) (at model.Address, err error) {
 // ask fills in the elements of out whose indexes are in part, from the provider of one mount.
 func (h *History) ask(ctx context.Context, who access.Principal, point router.MountPoint, q *Request, part []int, limit int, out []Series) {
 	request := &linkv1.HistoryRequest{Until: q.Until, Step: q.Step, Limit: uint32(limit), Zone: zoneName(q.Zone), Cadence: uint32(q.cadence()), Earlier: q.Earlier}
+	if !q.Left.IsZero() {
+		request.RemovedContext = q.Left.String()
+	}
 	if g := &q.Steps; g.Sparse() {
 		request.Steps = &linkv1.QuerySteps{Step: g.Step, Phase: g.Phase, Length: g.Length}
 	}
@@ -189,6 +192,8 @@ func (h *History) Serve(ctx context.Context, link string, wire *linkv1.HistoryRe
 		return h.serveChanges(ctx, who, root, wire.GetChanges())
 	case wire.GetRemoved() != nil:
 		return h.serveRemoved(ctx, who, root, wire.GetRemoved())
+	case wire.GetMoves() != nil:
+		return h.serveMoves(ctx, who, root, wire.GetMoves())
 	case wire.GetAggregate() != nil:
 		return h.serveAggregate(ctx, who, root, wire.GetAggregate())
 	}
@@ -217,8 +222,13 @@ func decodeRequest(wire *linkv1.HistoryRequest, root model.Path) (*Request, erro
 		}
 		q.Addresses = append(q.Addresses, at)
 	}
+	var err error
+	if wire.GetRemovedContext() != "" {
+		if q.Left, err = model.ParseContextID(wire.GetRemovedContext()); err != nil {
+			return nil, err
+		}
+	}
 	if wire.GetZone() != "" {
-		var err error
 		if q.Zone, err = schedule.ParseZone(wire.GetZone()); err != nil {
 			return nil, err
 		}

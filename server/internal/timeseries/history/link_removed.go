@@ -99,7 +99,7 @@ func (h *History) serveRemoved(ctx context.Context, who access.Principal, root m
 		return nil, err
 	}
 
-	found, partial, err := h.RemovedAndGaps(ctx, who, below, func(r *Removed) bool { return below.Contains(r.Context.Path) && compareAddress(*r, after) > 0 })
+	found, partial, err := h.AllRemoved(ctx, who, below, func(r *Removed) bool { return below.Contains(r.Context.Path) && compareAddress(*r, after) > 0 })
 	if err != nil {
 		return nil, err
 	}
@@ -127,6 +127,9 @@ func (h *History) serveRemoved(ctx context.Context, who access.Principal, root m
 		answer.Series = append(answer.Series, wire)
 	}
 	h.addDescriptions(who, root, answer, found)
+	for n := len(answer.Series); answer.More && n > 1 && found[n].Address() == found[n-1].Address(); n-- { // the next page begins after an address
+		answer.Series = answer.Series[:n-1]
+	}
 	return &linkv1.HistoryResponse{Revision: linkRevision, Removed: answer}, nil
 }
 

@@ -42,10 +42,14 @@ func (h *History) startMoves(context.Context) error {
 func (h *History) runMoves(ctx context.Context) error {
 	ticker := time.NewTicker(checkMovesEvery)
 	defer ticker.Stop()
-	for {
+	for trims := time.Tick(time.Hour); ; {
 		select {
 		case <-ctx.Done():
 			return nil
+		case <-trims:
+			if err := h.cfg.Router.TrimMoves(ctx); err != nil {
+				h.cfg.Log.Debug("the oldest moves cannot be deleted yet", "error", err)
+			}
 		case <-h.sitesMoved:
 			h.cfg.Links().Settle(ctx)
 			h.orphans.stale.Store(true)

@@ -43,6 +43,8 @@ type Removed struct {
 	Variable    *model.Variable // has only Name, Type and Unit
 	Above       []*tree.Context // ancestors that it inherited tags from, outermost first; not filtered by rights
 	From, Until int64
+	// Succeeded means that a later device has, or had, a series of its own at that address. Request.Left reads this one.
+	Succeeded bool
 }
 
 // Address returns where the variable was.
@@ -311,26 +313,27 @@ func (h *History) relist(ctx context.Context, l *removedList) (err error) {
 }
 
 // replaceRemoved returns a list in which found replaces the old series below some paths. If add is
-// set, the old ones are kept too. Of several series at one address it keeps the latest.
+// set, the old ones at other addresses are kept too. It keeps the latest series of each context at an address.
 func replaceRemoved(old, found []Removed, below []model.Path, add bool) []Removed {
 	listed := map[model.Path]bool{}
 	for _, path := range below {
 		listed[path] = !add
 	}
-	unsorted := len(found) > 0
+	slices.SortStableFunc(found, compareRemoved)
+	fresh := len(found)
 	for _, r := range old {
 		path := r.Context.Path
 		for !listed[path] && !path.IsRoot() {
 			path = path.Parent()
 		}
-		if !listed[path] {
+		if _, isRenewed := slices.BinarySearchFunc(found[:fresh], r.Address(), compareAddress); !listed[path] && !isRenewed {
 			found = append(found, r)
 		}
 	}
-	if unsorted {
+	if fresh > 0 {
 		slices.SortStableFunc(found, compareRemoved)
 	}
-	return slices.CompactFunc(found, func(a, b Removed) bool { return a.Address() == b.Address() })
+	return slices.CompactFunc(found, func(a, b Removed) bool { return a.Address() == b.Address() && a.Context.ID == b.Context.ID })
 }
 
 func (h *History) ownRemoved(ctx context.Context, paths []model.Path) (found []Removed, err error) {
@@ -383,13 +386,18 @@ func (h *History) RemovedWhere(ctx context.Context, who access.Principal, below 
 // RemovedAndGaps is RemovedWhere with the entries that are gaps. Those may lie outside below, since they
 // concern other contexts too.
 func (h *History) RemovedAndGaps(ctx context.Context, who access.Principal, below model.Path, wanted func(*Removed) bool) (found []Removed, partial bool, err error) {
+	return h.AllRemoved(ctx, who, below, func(r *Removed) bool { return !r.Succeeded && wanted(r) })
+}
+
+// AllRemoved is RemovedAndGaps with the series that are Removed.Succeeded, each after the later ones at its address.
+func (h *History) AllRemoved(ctx context.Context, who access.Principal, below model.Path, wanted func(*Removed) bool) (found []Removed, partial bool, err error) {
 	lists := h.removedListsAt(below)
 	parts := make([][]Removed, len(lists)+1)
 	partials := make([]bool, len(lists)+1)
 	choose := func(i int, all []Removed) {
 		var r Removed
 		reachesBack := false
-		for _, next := range all {
+		for n, next := range all {
 			if !below.Contains(next.Context.Path) && !next.IsGap() {
 				continue
 			}
@@ -397,10 +405,12 @@ func (h *History) RemovedAndGaps(ctx context.Context, who access.Principal, belo
 				reachesBack = h.predecessorsOf(next.Context.Path) != nil
 			}
 			r = next
-			if reachesBack && !r.IsGap() {
+			isTaken := h.isTaken(&r)
+			r.Succeeded = i < len(lists) && h.isSucceeded(all, n, isTaken) // only its owner knows
+			if reachesBack && !r.IsGap() && !r.Succeeded {
 				r.From = 1 // only the predecessors' owners know when it begins
 			}
-			if wanted(&r) && h.seesRemoved(who, &r) && !h.isHandedOver(who, r.Context.ID, r.Variable) {
+			if (r.Succeeded || !isTaken) && wanted(&r) && h.maySeeRemoved(who, &r) && !h.isHandedOver(who, r.Context.ID, r.Variable) {
 				parts[i] = append(parts[i], r)
 			}
 		}
@@ -431,8 +441,13 @@ func (h *History) RemovedAndGaps(ctx context.Context, who access.Principal, belo
 
 	// Of several series at one address, keep the first, which is the one that resolver.find returns.
 	found = withoutCopiedLosses(slices.Concat(parts...), copies)
+	var last model.Address
 	slices.SortStableFunc(found, func(a, b Removed) int { return compareAddress(a, b.Address()) })
-	found = slices.CompactFunc(found, func(a, b Removed) bool { return a.Address() == b.Address() })
+	found = slices.DeleteFunc(found, func(r Removed) bool {
+		isRepeated := r.Address() == last && !r.Succeeded
+		last = r.Address()
+		return isRepeated
+	})
 	return found, slices.Contains(partials, true), nil
 }
 
@@ -460,9 +475,15 @@ func (h *History) unlisted(includePending bool) (mounts []model.Path) {
 // seesRemoved reports whether a principal may see a removed series, by the rights on its former path.
 // It returns false if a variable exists at that address now.
 func (h *History) seesRemoved(who access.Principal, r *Removed) bool {
-	if c, exists := h.cfg.Tree.Lookup(r.Context.Path); exists && c.Schema.VariableIndex(r.Variable.Name) >= 0 {
-		return false
-	}
+	return !h.isTaken(r) && h.maySeeRemoved(who, r)
+}
+
+func (h *History) isTaken(r *Removed) bool {
+	c, exists := h.cfg.Tree.Lookup(r.Context.Path)
+	return exists && c.Schema.VariableIndex(r.Variable.Name) >= 0
+}
+
+func (h *History) maySeeRemoved(who access.Principal, r *Removed) bool {
 	contextEntity := access.Entity{Path: r.Context.Path, Kind: r.Context.Schema.Kind}
 	return h.cfg.Router.Decide(who, contextEntity, model.RightView, false).Allowed &&
 		h.cfg.Router.Decide(who, entity(r.Context, r.Variable.Name), model.RightView, false).Allowed

@@ -23,8 +23,9 @@ func (h *History) Resolve(ctx context.Context, who access.Principal, op string, 
 // mostly share.
 type resolver struct {
 	*History
-	who access.Principal
-	op  string
+	who  access.Principal
+	op   string
+	left model.ContextID // as in Request
 
 	context tree.Context // the last visible one
 	lists   map[router.MountPoint][]Removed
@@ -33,6 +34,12 @@ type resolver struct {
 
 // find implements Resolve. The returned context is valid until the next call.
 func (r *resolver) find(ctx context.Context, at model.Address) (c *tree.Context, v *model.Variable, removed bool, err error) {
+	if !r.left.IsZero() {
+		if old := r.leftBy(ctx, r.left, at); old != nil && r.maySeeRemoved(r.who, old) {
+			return old.Context, old.Variable, true, nil
+		}
+		return &r.context, nil, false, access.NotFound(r.op, at)
+	}
 	if r.context.Schema == nil || r.context.Path != at.Path {
 		if r.context, err = r.cfg.Router.Look(r.who, r.op, at); err != nil {
 			r.context = tree.Context{}
@@ -58,6 +65,17 @@ func (r *resolver) find(ctx context.Context, at model.Address) (c *tree.Context,
 		return c, nil, false, failed
 	}
 	return c, nil, false, err
+}
+
+// leftBy returns the series that a removed context has left at an address, or nil if its owner lists none.
+func (r *resolver) leftBy(ctx context.Context, id model.ContextID, at model.Address) *Removed {
+	list, _ := r.removedAround(ctx, at.Path) // if it fails, so does reading the series
+	for i, _ := slices.BinarySearchFunc(list, at, compareAddress); i < len(list) && list[i].Address() == at; i++ {
+		if list[i].Context.ID == id {
+			return &list[i]
+		}
+	}
+	return nil
 }
 
 // removedAround returns all removed series of the node or the mount that a path belongs to.

@@ -67,6 +67,21 @@ func (h *History) earlierDevice(ctx context.Context, p *controller.Proposal) (st
 	return p.Path.String(), err
 }
 
+// EarlierAt returns devices.SettingEarlier for a device that moves to the path of a removed one. It has a history
+// of its own, so it never continues that one's unasked.
+func (h *History) EarlierAt(ctx context.Context, c *tree.Context, to model.Path) ([]model.Argument, error) {
+	f := &h.former
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	err := h.loadFormer(ctx)
+	was := f.known[to.String()]
+	id, _ := model.ParseContextID(was.ID) // the node has written it
+	if was.Identity == "" || h.HasHeir(id) || !h.cfg.Releases.CanStore(c.Schema.Kind, devices.SettingEarlier) {
+		return nil, err
+	}
+	return []model.Argument{{Name: devices.SettingEarlier, Value: model.String(to.String())}}, err
+}
+
 // join adds to a proposal the lineage by which its device continues what was left at a path.
 func (h *History) join(ctx context.Context, p *controller.Proposal, path model.Path) error {
 	if !p.Rights.Decide(access.Question{Principal: p.By, Entity: access.EverythingBelow(path), Need: model.RightView}).Allowed {
@@ -122,4 +137,14 @@ func (r *resolver) earlierAt(ctx context.Context, current archive.Key) (found []
 		found = append(found, source{key: archive.KeyOf(old.Context, old.Variable), unit: old.Variable.Unit})
 	}
 	return found
+}
+
+// isSucceeded returns Removed.Succeeded for the nth series of an owner's list. isTaken says that a variable has its address.
+func (h *History) isSucceeded(all []Removed, n int, isTaken bool) bool {
+	r := &all[n]
+	if !isTaken {
+		return n > 0 && all[n-1].Address() == r.Address()
+	}
+	_, isApart := subjects.KeptApart(h.cfg.Tree, r.Context.Path)
+	return isApart && len(h.cfg.Tree.ByID(r.Context.ID)) == 0
 }

@@ -90,16 +90,48 @@ func (a *Archive) removedKeys(ctx context.Context, below model.Path) ([]Key, err
 	}
 	a.mu.Unlock()
 	gone := map[Key]Key{} // by slot, since the newest context at a path inherits the earlier history
+	older := map[Key]bool{}
 	note := func(key Key) {
-		if other, known := gone[key.Slot()]; (!known || subjects.IsOlder(other.Context, key.Context)) && disk.VariableOf(a.cfg.Tree, key) == nil {
-			gone[key.Slot()] = key
+		if disk.VariableOf(a.cfg.Tree, key) != nil {
+			return
 		}
+		if other, known := gone[key.Slot()]; known && other != key {
+			if !subjects.IsOlder(other.Context, key.Context) {
+				key, other = other, key
+			}
+			older[other] = true
+		}
+		gone[key.Slot()] = key
 	}
 	for _, key := range unbound {
 		note(key)
 	}
 	err = cmp.Or(err, a.eachStoredKey(ctx, below, note))
-	return slices.Collect(maps.Values(gone)), err
+	keys := slices.Collect(maps.Values(gone))
+	for key := range older {
+		isInherited, failed := a.inherits(ctx, gone[key.Slot()], key)
+		if err = cmp.Or(err, failed); !isInherited {
+			keys = append(keys, key)
+		}
+	}
+	return keys, err
+}
+
+// inherits reports whether the series of a key continues that of an older key of its slot. It does not if
+// their devices were kept apart.
+func (a *Archive) inherits(ctx context.Context, newer, older Key) (inherits bool, err error) {
+	if newer.Kind == KindReceived {
+		return true, nil
+	}
+	err = a.withReader(ctx, func(db *disk.DB) error {
+		if db == nil {
+			return nil
+		}
+		row, err := db.FindSeries(ctx, db.SQL, newer)
+		inherits = row.HasKey(older)
+		return err
+	})
+	return inherits, err
 }
 
 // eachStoredKey visits the series at and below a path that have a row.
