@@ -33,6 +33,7 @@ type instance struct {
 
 	// These cancel the running poll and stream when the device is suspended; nil while none runs.
 	stopPoll, stopStream atomic.Pointer[context.CancelFunc]
+	streaming            atomic.Bool // see Manager.IsStreaming
 
 	ready chan struct{} // closed once the device has opened or failed to
 	done  chan struct{} // closed when everything has returned

@@ -7,6 +7,7 @@ import (
 
 	"banyan/internal/backoff"
 	"banyan/internal/net/egress"
+	"banyan/model"
 )
 
 // retryBackoff spaces the restarts of a failing stream, and the attempts to store a schema. For a
@@ -54,7 +55,11 @@ func (l *instance) streamOnce(ctx context.Context, s Streamer) (err error, ended
 	if l.suspended() != nil {
 		return errStreamSuspended, true
 	}
-	guard := &publishGuard{onFirstPublish: l.clearStreamFault}
+	defer l.streaming.Store(false)
+	guard := &publishGuard{onFirstPublish: func() {
+		l.streaming.Store(true)
+		l.clearStreamFault()
+	}}
 	guard.awaitingFirst.Store(true)
 	defer guard.setClosed(true)
 	call, err := l.startCall(cancel, "stream", func() error {
@@ -75,4 +80,11 @@ func (l *instance) streamOnce(ctx context.Context, s Streamer) (err error, ended
 		return errStreamSuspended, true
 	}
 	return call.err, true
+}
+
+// IsStreaming reports whether a device's stream runs, and has published since it began. A driver with the
+// trait Lossy publishes as soon as it listens.
+func (m *Manager) IsStreaming(id model.ContextID) bool {
+	l, err := m.instance(id)
+	return err == nil && l.streaming.Load()
 }

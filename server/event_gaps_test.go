@@ -2,6 +2,7 @@ package server
 
 import (
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/federation/backups"
 	"banyan/store/backup"
 	"banyan/store/eventlog"
@@ -152,5 +154,86 @@ func TestStoppedReceiverIsAGapForThoseWhoSearchIt(t *testing.T) {
 	}
 	if planned, crash := page.Events[0], page.Events[1]; planned.Severity != model.SeverityInfo || crash.Severity != model.SeverityWarning || !strings.Contains(crash.Message, "crashed") {
 		t.Errorf("the gap events are %v", page.Events)
+	}
+}
+
+func TestGapLastsUntilTheReceiverListens(t *testing.T) {
+	t.Parallel()
+	n := makeNode(t, "site")
+	settings := map[string]string{"syslog": "udp", "snmptrap": "listen", "flows": "listen"}
+	addresses := map[string]string{}
+	var busy []net.PacketConn
+	occupy := func() {
+		for _, address := range addresses {
+			socket, err := net.ListenPacket("udp", address)
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { _ = socket.Close() })
+			busy = append(busy, socket)
+		}
+	}
+	release := func() {
+		for _, socket := range busy {
+			_ = socket.Close() // the receivers show whether the port is free
+		}
+	}
+	// await waits until each receiver has gaps for these reasons, newest first, and returns them by receiver.
+	await := func(from model.Time, reasons ...string) (gaps [][]*apiv1.EventGap) {
+		t.Helper()
+		for kind := range settings {
+			n.until(fmt.Sprint(kind, " has the gaps ", reasons), func() bool {
+				ctx := auth.WithCaller(t.Context(), auth.Caller{Principal: administrator})
+				page, err := n.api.Search(ctx, &apiv1.SearchRequest{Filter: &apiv1.EventFilter{Path: "/devices/" + kind}, From: from.String()})
+				if err != nil || !slices.EqualFunc(page.GetGaps(), reasons, func(g *apiv1.EventGap, reason string) bool { return g.GetReason() == reason }) {
+					return false
+				}
+				gaps = append(gaps, page.GetGaps())
+				return true
+			})
+		}
+		return gaps
+	}
+	now := func() model.Time { return model.TimeOf(time.Now()) }
+	awaitListening := func() {
+		t.Helper()
+		n.until("no gap lasts", func() bool {
+			return !slices.ContainsFunc(n.logs.All[model.LogEvent].Outages(), func(o eventrecorder.Outage) bool { return o.Ongoing })
+		})
+		await(now())
+	}
+
+	for kind := range settings {
+		addresses[kind] = porttest.ReserveUDP(t)
+	}
+	occupy()
+	for kind, setting := range settings {
+		given := []string{setting + "=" + addresses[kind], "poll_interval=1h"}
+		if kind == "snmptrap" {
+			given = append(given, "any_community=true")
+		}
+		createFromText(t, n.Node, "/devices/"+kind, kind, given...)
+	}
+	await(0, "not-listening")
+	await(now(), "not-listening")
+	release()
+	awaitListening()
+
+	stopped := now()
+	n.stop()
+	occupy()
+	n.start("site")
+	await(stopped, "not-listening", "restart")
+	n.stop()
+	n.start("site")
+	await(now(), "not-listening")
+	released := now()
+	release()
+	awaitListening()
+	for _, gaps := range await(stopped, "not-listening", "restart") {
+		until, err := model.ParseTime(gaps[0].GetUntil())
+		if err != nil || until < released || gaps[0].GetFrom() != gaps[1].GetUntil() {
+			t.Errorf("the port was busy until %s, and the gaps are %v: %v", released, gaps, err)
+		}
 	}
 }

@@ -177,7 +177,7 @@ func (n *Node) allModules() []controller.Module {
 		n.models.Module(),
 		ruleapi.Module(ruleapi.Config{Env: n.env(), Sources: []ruleapi.Source{n.alerts.Rules, n.models.Rules}, Open: n.alerts.Open, Decider: n.router.Decider}),
 		n.cluster.Module(),
-		failovergaps.Module(n.env(), n.logs.All[model.LogEvent]),
+		failovergaps.Module(n.env(), n.logs.All[model.LogEvent], n.devices.Manager.IsStreaming),
 		health.Module(health.Config{Version: n.cfg.Version, Healthy: n.api.Healthy}),
 		n.signIn.Module(),
 		n.acme.Module(),

@@ -36,6 +36,7 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 	d.setListenErr(nil)
 	conn := socket.(*net.UDPConn)
 	defer func() { _ = conn.Close() }()
+	publish.Publish(nil) // tells the node that it listens
 
 	storeCtx, stop := context.WithCancel(context.WithoutCancel(ctx)) // outlives ctx by shutdownTimeout
 	defer stop()

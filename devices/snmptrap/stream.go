@@ -37,7 +37,8 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 	var readErr error
 	ended := make(chan struct{})
 	others.Go(func() { readErr = d.read(ctx, s); close(ended) })
-	d.reloadMIBs(ctx) // load the MIBs first, so that the first event has names
+	publish.Publish(nil) // tells the node that it listens
+	d.reloadMIBs(ctx)    // load the MIBs first, so that the first event has names
 	others.Go(func() { d.watch(ctx) })
 
 	storeCtx, end := withGracePeriod(ctx, shutdownTimeout)

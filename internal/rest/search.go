@@ -42,7 +42,7 @@ type EventGap struct {
 	Receiver bool   `json:"receiver,omitempty" doc:"Only what was sent to the device at path is concerned."`
 	From     string `json:"from,omitempty" format:"date-time" doc:"Its start. Absent for the beginning of the log."`
 	Until    string `json:"until" format:"date-time" doc:"Its end."`
-	Reason   string `json:"reason" example:"restart" doc:"files (missing or damaged), restore, restart, crash, failover, clock (its events may be misdated), or late (a rule could not count late events)."`
+	Reason   string `json:"reason" example:"restart" doc:"files (missing or damaged), restore, restart, crash, failover, not-listening (the receiver could not listen; until is the present time while that lasts), clock (its events may be misdated), or late (a rule could not count late events)."`
 }
 
 func eventGapsOf(gaps []*apiv1.EventGap) (out []EventGap) {
@@ -56,7 +56,7 @@ func eventGapsOf(gaps []*apiv1.EventGap) (out []EventGap) {
 type SearchPage struct {
 	Events      []Event       `json:"events" nullable:"false" doc:"In the order that was asked for."`
 	Cursor      string        `json:"cursor,omitempty" doc:"There may be more events, even if this page is not full: pass this as the parameter after."`
-	Missing     []MissingNode `json:"missing" nullable:"false" doc:"Nodes that did not answer. Their events that are replicated to other nodes were searched."`
+	Missing     []MissingNode `json:"missing" nullable:"false" doc:"Nodes that did not answer, or have lost events. Their events that are replicated to other nodes were searched."`
 	MoreMissing int64         `json:"more_missing,omitempty" doc:"How many nodes are missing besides those that are named."`
 	Gaps        []EventGap    `json:"gaps,omitempty" nullable:"false" doc:"The times from which events are missing, or may be: the newest 100."`
 	Damaged     int64         `json:"damaged,omitempty" doc:"The number of events omitted because they are corrupt on this node's disk."`

@@ -21,10 +21,19 @@ type gapJSON struct {
 	Reason   string `json:"reason"`
 }
 
-// withGaps adds those of an answer that a list lacks.
+// withGaps adds those of an answer that a list lacks. A gap that has not ended is longer on each page.
 func withGaps(list []gapJSON, more []*apiv1.EventGap) []gapJSON {
 	for _, g := range more {
-		if form := (gapJSON{g.GetNode(), g.GetPath(), g.GetReceiver(), g.GetFrom(), g.GetUntil(), g.GetReason()}); !slices.Contains(list, form) {
+		form := gapJSON{g.GetNode(), g.GetPath(), g.GetReceiver(), g.GetFrom(), g.GetUntil(), g.GetReason()}
+		isSame := func(known gapJSON) bool {
+			if known.Reason == "not-listening" {
+				known.Until = form.Until
+			}
+			return known == form
+		}
+		if at := slices.IndexFunc(list, isSame); at >= 0 {
+			list[at] = form
+		} else {
 			list = append(list, form)
 		}
 	}
@@ -33,7 +42,7 @@ func withGaps(list []gapJSON, more []*apiv1.EventGap) []gapJSON {
 
 var gapCauses = map[string]string{
 	"files": "its event files are missing or damaged", "restore": "it was restored from a backup", "restart": "it was stopped",
-	"crash": "it crashed or lost power", "failover": "its leader changed",
+	"crash": "it crashed or lost power", "failover": "its leader changed", "not-listening": "the receiver could not listen",
 }
 
 func noteOutages(c *cli.Invocation, gaps []gapJSON) {

@@ -15,6 +15,7 @@
     files: 'files lost',
     restore: 'restored from a backup',
     restart: 'restarted',
+    'not-listening': 'could not listen',
   };
 
   const sites = useSites();

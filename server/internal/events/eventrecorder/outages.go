@@ -18,21 +18,24 @@ type Outage struct {
 	Device      model.ContextID
 	From, Until model.Time // From is 0 for the beginning of the log
 	Reason      string
+	// Ongoing means that it has not ended. Outages then gives the present time as Until.
+	Ongoing bool `json:",omitempty"`
 }
 
 // The reasons for outages.
 const (
-	ReasonFiles    = "files" // they are missing or damaged
-	ReasonRestore  = "restore"
-	ReasonRestart  = "restart"
-	ReasonCrash    = "crash"
-	ReasonFailover = "failover"
-	ReasonClock    = "clock" // it jumped at Until, so the events are not lost, but may have other times
-	ReasonLate     = "late"  // a rule could not correct its findings for events that arrived late
+	ReasonFiles        = "files" // they are missing or damaged
+	ReasonRestore      = "restore"
+	ReasonRestart      = "restart"
+	ReasonCrash        = "crash"
+	ReasonFailover     = "failover"
+	ReasonNotListening = "not-listening" // the node ran, but the receiver could not listen
+	ReasonClock        = "clock"         // it jumped at Until, so the events are not lost, but may have other times
+	ReasonLate         = "late"          // a rule could not correct its findings for events that arrived late
 )
 
 // Reasons lists them.
-var Reasons = []string{ReasonFiles, ReasonRestore, ReasonRestart, ReasonCrash, ReasonFailover, ReasonClock, ReasonLate}
+var Reasons = []string{ReasonFiles, ReasonRestore, ReasonRestart, ReasonCrash, ReasonFailover, ReasonNotListening, ReasonClock, ReasonLate}
 
 // IsOfReceiver reports whether only one device's events are concerned.
 func (o *Outage) IsOfReceiver() bool { return !o.Device.IsZero() && o.Reason != ReasonClock }
@@ -65,6 +68,7 @@ func (e *Log) loadOutages() {
 
 // RecordOutages stores outages of receivers, rules or the clock, together with the events that tell of
 // them. One of a rule extends an earlier one that it overlaps, since each review of a long finding gives one.
+// One with the Device and From of an ongoing outage replaces that.
 func (e *Log) RecordOutages(ctx context.Context, outages []Outage, events []model.Event) error {
 	e.recordingOutages.Lock()
 	defer e.recordingOutages.Unlock()
@@ -73,13 +77,17 @@ func (e *Log) RecordOutages(ctx context.Context, outages []Outage, events []mode
 		continues := func(p Outage) bool {
 			return p.Reason == ReasonLate && p.Device == o.Device && p.Overlaps(o.From, o.Until)
 		}
+		all = slices.DeleteFunc(all, func(p Outage) bool { return p.Ongoing && p.Device == o.Device && p.From == o.From })
 		if at := slices.IndexFunc(all, continues); at >= 0 {
 			all[at].From, all[at].Until = min(all[at].From, o.From), max(all[at].Until, o.Until)
 		} else {
 			all = append(all, o)
 		}
 	}
-	all = all[max(0, len(all)-maxOutages):]
+	for len(all) > maxOutages {
+		oldest := max(0, slices.IndexFunc(all, func(o Outage) bool { return !o.Ongoing }))
+		all = slices.Delete(all, oldest, oldest+1)
+	}
 	mark, err := json.Marshal(all)
 	if err == nil {
 		_, err = e.Append(ctx, eventlog.Recording{Events: events, MarkOf: outagesID, Mark: mark})
@@ -103,6 +111,9 @@ func (e *Log) Outages() []Outage {
 	}
 	for i := range all {
 		all[i].Node = e.node
+		if all[i].Ongoing {
+			all[i].Until = max(model.TimeOf(e.Now()), all[i].From, expired+1)
+		}
 	}
 	return slices.DeleteFunc(all, func(o Outage) bool { return o.Until <= expired })
 }

@@ -1,7 +1,8 @@
 // Package failovergaps marks the times in which a node was not listening for syslog messages, traps and
-// flows: during a failover or a restart, or after a crash. Their senders get no acknowledgement, so nobody
-// can count what was lost; each listening device gets a gap event with the interval instead, and searches
-// name it. So they do the time before a jump of the clock. The package does not own the devices or the event log.
+// flows: during a failover or a restart, after a crash, or while a receiver cannot listen. Their senders get
+// no acknowledgement, so nobody can count what was lost; each listening device gets a gap event with the
+// interval instead, and searches name it. So they do the time before a jump of the clock. The package does
+// not own the devices or the event log.
 package failovergaps
 
 import (
@@ -12,7 +13,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/devices"
 	"banyan/internal/backoff"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
@@ -31,9 +31,6 @@ const (
 	stopTimeout = 2 * time.Second
 	// buffered is how long a message may have waited in a device before it would have been stored.
 	buffered = time.Second
-	// startTimeout is how long a gap waits for its device to start.
-	startTimeout = 30 * time.Second
-	pollEvery    = 50 * time.Millisecond
 )
 
 // heartbeatID names the heartbeat's mark in the event log. No context has such an ID. The mark is
@@ -44,15 +41,19 @@ var heartbeatID = model.ContextID{Epoch: model.Epoch{Ordinal: 1}, Number: 1}
 type service struct {
 	env     controller.Env
 	log     *eventrecorder.Log
+	listens func(model.ContextID) bool
 	changed atomic.Bool // the list of listening devices may have changed
 
 	began    time.Time // by the monotonic clock
 	jumpedTo time.Time // of the last jump of the clock that was marked
+
+	receivers map[model.ContextID]*receiver
 }
 
-// Module registers the task with a node. log is the event log.
-func Module(env controller.Env, log *eventrecorder.Log) controller.Module {
-	s := &service{env: env, log: log, began: time.Now()}
+// Module registers the task with a node. log is the event log, and listens reports whether a device
+// has its sockets open.
+func Module(env controller.Env, log *eventrecorder.Log, listens func(model.ContextID) bool) controller.Module {
+	s := &service{env: env, log: log, listens: listens, began: time.Now()}
 	return controller.Module{
 		Name: "outage",
 		Observe: func(changed []tree.Context, _ []tree.Tombstone) {
@@ -65,6 +66,7 @@ func Module(env controller.Env, log *eventrecorder.Log) controller.Module {
 }
 
 func (s *service) run(ctx context.Context) error {
+	s.loadReceivers()
 	mark := s.log.Kept.Mark(heartbeatID)
 	if since, reason := s.lastListened(mark); since != 0 {
 		s.markGaps(ctx, since, reason)
@@ -76,12 +78,17 @@ func (s *service) run(ctx context.Context) error {
 	var listeners []tree.Context
 	var written time.Time
 	marked := len(mark) > 0
-	for more := true; more; more = backoff.Sleep(ctx, heartbeatEvery) {
+	every := singleHeartbeatEvery
+	if s.env.Cluster != nil {
+		every = heartbeatEvery
+	}
+	for more := true; more; more = backoff.Sleep(ctx, watchEvery) {
 		from, to := s.env.LastClockJump()
 		s.markJump(ctx, from, to)
 		listeners = s.stillListening(listeners)
+		s.watch(ctx, listeners)
 		listening := len(listeners) > 0
-		due := s.env.Cluster != nil || written.IsZero() || time.Since(written) >= singleHeartbeatEvery
+		due := written.IsZero() || time.Since(written) >= every
 		if listening == marked && !(listening && due) {
 			continue
 		}
@@ -153,42 +160,10 @@ func (s *service) devices() []tree.Context {
 	return controller.OwnWhere(s.env.Tree, s.isLossy)
 }
 
-// markGaps records a gap for each enabled device as soon as it has started. No heartbeat is written
-// before that, so that after another failover the gaps still begin at since.
-func (s *service) markGaps(ctx context.Context, since model.Time, reason string) {
-	deadline := time.Now().Add(startTimeout)
-	waiting := slices.DeleteFunc(s.devices(), func(c tree.Context) bool { return c.ID.Epoch == s.env.Store.Epoch() })
-	for len(waiting) > 0 && backoff.Sleep(ctx, pollEvery) {
-		var outages []eventrecorder.Outage
-		var gaps []model.Event
-		waiting = slices.DeleteFunc(waiting, func(c tree.Context) bool {
-			reading, exists := s.env.Tree.Read(model.Address{Path: c.Path, Name: controller.VariableStateName})
-			state := reading.Sample.Value.Text()
-			if reading.Received < model.TimeOf(s.env.Started) || state == "" {
-				state = devices.StateStarting // the value is from a checkpoint
-			}
-			if exists && state == devices.StateStarting && time.Now().Before(deadline) {
-				return false
-			}
-			if exists && state != devices.StateDisabled {
-				// A flows device sums records in memory for its window before it stores them.
-				until := model.TimeOf(s.env.Now())
-				from := min(since, until) - model.Time(buffered+c.SettingNamed("window").Duration())
-				outage := eventrecorder.Outage{Device: c.ID, From: from, Until: until, Reason: reason}
-				outages = append(outages, outage)
-				gaps = append(gaps, gapEvent(c.Path.Base(), &outage))
-			}
-			return true
-		})
-		if len(gaps) > 0 {
-			s.retry(ctx, func() error { return s.log.RecordOutages(ctx, outages, gaps) })
-		}
-	}
-}
-
 var causes = map[string]string{
 	eventrecorder.ReasonFailover: "the cluster's leader changed or restarted", eventrecorder.ReasonRestart: "the node was stopped",
 	eventrecorder.ReasonCrash: "the node crashed or lost power", eventrecorder.ReasonRestore: "the node was restored from a backup",
+	eventrecorder.ReasonNotListening: "it could not listen",
 }
 
 // gapEvent describes an outage of a device. That of a planned restart is no warning.
