@@ -127,7 +127,7 @@ type AlertDetail struct {
 	Alert     Alert        `json:"alert" doc:"Its latest state."`
 	Closed    bool         `json:"closed" doc:"It is no longer open."`
 	Timeline  []AlertEntry `json:"timeline" nullable:"false" doc:"Oldest first."`
-	Missing   []string     `json:"missing,omitempty" nullable:"false" doc:"Nodes whose event logs could not be searched."`
+	Missing   []string     `json:"missing,omitempty" nullable:"false" doc:"Nodes whose event logs could not be searched in full: they did not answer, or have lost events."`
 	Truncated bool         `json:"truncated,omitempty" doc:"Only the 1000 newest entries are listed."`
 }
 
@@ -170,7 +170,7 @@ type AlertStats struct {
 	Acknowledged      int64         `json:"acknowledged" doc:"How many acknowledgements there were."`
 	AcknowledgeMedian float64       `json:"acknowledge_median_seconds" doc:"The median time to acknowledge."`
 	AcknowledgeP90    float64       `json:"acknowledge_p90_seconds" doc:"Its 90th percentile."`
-	Missing           []string      `json:"missing" nullable:"false" doc:"Nodes whose event logs could not be searched."`
+	Missing           []string      `json:"missing" nullable:"false" doc:"Nodes whose event logs could not be searched in full: they did not answer, or have lost events."`
 	Truncated         bool          `json:"truncated" doc:"There were too many transitions, and from is later than requested."`
 
 	Expired          []AlertExpiry `json:"expired,omitempty" nullable:"false" doc:"Nodes whose event logs no longer cover the whole period."`

@@ -42,7 +42,7 @@ type EventCounts struct {
 	Counts      []EventCount  `json:"counts" nullable:"false" doc:"By value, the most events first, and then by time."`
 	Values      int64         `json:"values" doc:"How many different values there are."`
 	Approximate bool          `json:"approximate,omitempty" doc:"There were too many groups, so the counts of groups and intervals, and the number of values, may be too low."`
-	Missing     []MissingNode `json:"missing" nullable:"false" doc:"Nodes that did not answer. Their events that are replicated to other nodes were counted."`
+	Missing     []MissingNode `json:"missing" nullable:"false" doc:"Nodes that did not answer, or have lost events. Their events that are replicated to other nodes were counted."`
 	MoreMissing int64         `json:"more_missing,omitempty" doc:"How many nodes are missing besides those that are named."`
 	Gaps        []EventGap    `json:"gaps,omitempty" nullable:"false" doc:"The times from which events are missing, or may be: the newest 100."`
 	Damaged     int64         `json:"damaged,omitempty" doc:"The number of events omitted because they are corrupt on this node's disk."`

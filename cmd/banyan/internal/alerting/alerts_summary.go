@@ -15,8 +15,8 @@ import (
 )
 
 const alertCoverageHelp = `
-Standard error names the nodes that did not answer, and those whose event logs no longer cover the
-whole period.`
+Standard error names the nodes that did not answer or have lost events, and those whose event logs
+no longer cover the whole period.`
 
 func alertPeriodFlags(cmd *cobra.Command, q *apiv1.GetAlertStatsRequest, since string) {
 	cmd.Flags().StringVar(&q.Since, "since", since, "the start of the period: a duration or a `TIME`")
@@ -171,7 +171,7 @@ func noteAlertCoverage(c *cli.Invocation, s *apiv1.AlertStats) {
 	}
 	c.NoteUnsearched(s.GetMissing())
 	if s.GetMoreMissing() > 0 {
-		c.Note("%d more nodes did not answer", s.GetMoreMissing())
+		c.Note("events of %d more nodes are missing", s.GetMoreMissing())
 	}
 	for _, e := range s.GetExpired() {
 		c.Note("this may be incomplete: %s has deleted its events from before %s", cli.Clean(e.GetNode()), cli.WholeSeconds(e.GetBefore()))

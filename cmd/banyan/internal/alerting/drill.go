@@ -126,7 +126,7 @@ func reportDrill(c *cli.Invocation, e *apiv1.ExplainAlertResponse) error {
 	if err := printAlertExplanation(c, e); err != nil {
 		return err
 	}
-	if err := cli.Incomplete("drill", unreachableNodes(e)); err != nil {
+	if err := incompleteExplanation("drill", e); err != nil {
 		return err
 	}
 

@@ -23,8 +23,8 @@ alert and with what outcome, or why none was, and what the route will send next.
 routes, channels, maintenance windows and root causes that you may see.
 
 For an open alert, the first four characters of its ID are enough. A closed alert needs its full
-ID, which "banyan alerts closed" lists. If a node does not answer, the result is incomplete and the
-exit code is 5.`,
+ID, which "banyan alerts closed" lists. If a node does not answer or has lost events of that time,
+the result is incomplete and the exit code is 5.`,
 		Example:           "  banyan explain alert k3v9\n  banyan explain alert k3v9q2xa1njd5c8 --json",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.CompleteAlert,
@@ -34,20 +34,21 @@ exit code is 5.`,
 				return err
 			}
 
-			return cmp.Or(printAlertExplanation(c, explained), cli.Incomplete("explain alert", unreachableNodes(explained)))
+			return cmp.Or(printAlertExplanation(c, explained), incompleteExplanation("explain alert", explained))
 		}),
 	}
 }
 
-// unreachableNodes names the nodes that did not answer.
-func unreachableNodes(e *apiv1.ExplainAlertResponse) string {
-	var nodes []string
+// incompleteExplanation is the error after an explanation that lacks a node or its events, or nil.
+func incompleteExplanation(op string, e *apiv1.ExplainAlertResponse) error {
+	nodes := map[string][]string{}
 	for _, gap := range e.GetGaps() {
-		if gap.GetReason() == "unreachable" || gap.GetReason() == "unsearched" {
-			nodes = append(nodes, cli.Clean(gap.GetNode()))
-		}
+		nodes[gap.GetReason()] = append(nodes[gap.GetReason()], cli.Clean(gap.GetNode()))
 	}
-	return strings.Join(nodes, ", ")
+	if unsearched := nodes["unsearched"]; len(unsearched) > 0 && len(nodes["unreachable"]) == 0 {
+		return model.Errorf(model.KindUnavailable, "%s: events of %s are missing", op, strings.Join(unsearched, ", "))
+	}
+	return cli.Incomplete(op, strings.Join(nodes["unreachable"], ", "))
 }
 
 func printAlertExplanation(c *cli.Invocation, e *apiv1.ExplainAlertResponse) error {

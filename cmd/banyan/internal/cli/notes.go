@@ -21,8 +21,16 @@ func (c *Invocation) NoteLeftOut(nodes []string) {
 		"An export that hides names or kinds needs a second one with the preset alerts-only.", Clean(names))
 }
 
-// NoteUnsearched names the nodes that did not answer.
+// NoteUnsearched names the nodes whose event logs could not be searched in full. They may well have answered,
+// and have lost events, as in a restore.
 func (c *Invocation) NoteUnsearched(nodes []string) {
+	if len(nodes) > 0 {
+		c.Note("this may be incomplete: events of %s are missing; `banyan events search` for the same time says why", Clean(strings.Join(nodes, ", ")))
+	}
+}
+
+// NoteUnanswered names the nodes that did not answer.
+func (c *Invocation) NoteUnanswered(nodes []string) {
 	if len(nodes) > 0 {
 		c.Note("this may be incomplete: no answer from %s", Clean(strings.Join(nodes, ", ")))
 	}

@@ -59,7 +59,7 @@ func listIncidents(c *cli.Invocation, cmd *cobra.Command, q *apiv1.ListIncidents
 		unreachable = page.GetUnreachable()
 		q.After = page.GetNext()
 	}
-	defer c.NoteUnsearched(unreachable)
+	defer c.NoteUnanswered(unreachable)
 
 	if c.JSON {
 		for _, in := range all {

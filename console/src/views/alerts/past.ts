@@ -41,7 +41,7 @@ export function gapsOf(stats: AlertStats, sites: Sites): string[] {
   return [
     stats.truncated && `There were too many alerts, so the period begins only at ${time(stats.from)}.`,
     missing.length && `No complete answer from ${names(missing)}.`,
-    more_missing && `${plural(more_missing, 'more node')} did not answer.`,
+    more_missing && `No complete answer from ${plural(more_missing, 'more node')}.`,
     ...expired.map(({ node, before }) => `${names([node])} has deleted its events from before ${time(before)}.`),
     retention_unknown.length && `It is not known how far back the events of ${names(retention_unknown)} go.`,
     stats.restricted && 'An export or your rules leave out the alerts of some devices.',

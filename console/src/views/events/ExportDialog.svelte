@@ -35,7 +35,7 @@
     download(`events.${format}`, text);
     toast(`Exported ${plural(events.length, 'event')}`);
     if (cursor) toastFailure('The file has only the newest events. Choose a shorter time range to export the rest.');
-    if (missing.size) toastFailure(`The file may lack events of ${[...missing].join(', ')}, which did not answer.`);
+    if (missing.size) toastFailure(`The file may lack events of ${[...missing].join(', ')}.`);
     close();
   }
 </script>

@@ -108,7 +108,7 @@
             data-tone="unknown"
             title={counts.missing.map((m) => sites.titleOf(m.name)).join(', ')}
           >
-            {plural(counts.missing.length, 'node')} not answering
+            Incomplete for {plural(counts.missing.length, 'node')}
           </span>{/if}
       {/if}
     </header>

@@ -155,7 +155,7 @@ func markInexact(kind string, t *document.Table) {
 func describeMissing(m *apiv1.MissingNode) string {
 	switch m.GetReason() {
 	case "damaged":
-		return fmt.Sprintf("Node %s has lost event files (damaged): some of its alerts may be missing.", m.GetName())
+		return fmt.Sprintf("Node %s has lost event files, or was restored from a backup: some of its alerts may be missing.", m.GetName())
 	case "failed":
 		return fmt.Sprintf("Node %s could not read its history (failed): its data is missing or out of date.", m.GetName())
 	}

@@ -32,6 +32,7 @@ const (
 	doubtUnreachable = "unreachable"
 	doubtRestricted  = "restricted"
 	doubtExpired     = "expired"
+	doubtLost        = "lost"
 	doubtTruncated   = "truncated"
 	doubtLabels      = "labels-unknown"
 )
@@ -147,10 +148,14 @@ func (s *Server) pastDoubts(f *filter, nodes owners, p period, h *searchResult) 
 	}
 
 	for _, node := range h.missing {
-		add(node, doubtUnreachable, p.until, "node %s did not answer, so its closed alerts may be left out", node)
+		if h.unanswered[node] {
+			add(node, doubtUnreachable, p.until, "node %s did not answer, so its closed alerts may be left out", node)
+		} else {
+			add(node, doubtLost, p.until, "node %s has lost events, so its closed alerts may be left out", node)
+		}
 	}
 	if h.moreMissing > 0 {
-		add("", doubtUnreachable, p.until, "%d further nodes did not answer, so their closed alerts may be left out", h.moreMissing)
+		add("", doubtUnreachable, p.until, "events of %d further nodes are missing, so their closed alerts may be left out", h.moreMissing)
 	}
 	if h.truncated {
 		oldest := p.until

@@ -26,7 +26,8 @@ const (
 // searchResult is what a search of the event logs found, newest first.
 type searchResult struct {
 	events      []*apiv1.Event
-	missing     []string // nodes whose events are missing
+	missing     []string        // nodes whose events are missing
+	unanswered  map[string]bool // those of them that did not answer; the others have lost events
 	moreMissing uint32
 	truncated   bool
 }
@@ -42,7 +43,7 @@ func (h *searchResult) addMissing(nodes ...string) {
 // search collects up to limit events of all tiers, as the caller may see them. A zero until is
 // no limit.
 func (s *Server) search(ctx context.Context, filter *apiv1.EventFilter, from, until model.Time, limit int, timeout time.Duration) (searchResult, error) {
-	var h searchResult
+	h := searchResult{unanswered: map[string]bool{}}
 	q := &apiv1.SearchRequest{Filter: filter, From: from.String(), Until: until.String(), Newest: true, Limit: searchPage, Timeout: timeout.String()}
 	for began := time.Now(); ; {
 		page, err := s.API().Search(ctx, q)
@@ -52,6 +53,9 @@ func (s *Server) search(ctx context.Context, filter *apiv1.EventFilter, from, un
 		h.events = append(h.events, page.GetEvents()...)
 		for _, node := range page.GetMissing() {
 			h.addMissing(node.GetName())
+			if node.GetReason() != "damaged" {
+				h.unanswered[node.GetName()] = true
+			}
 		}
 		if page.GetDamaged() > 0 {
 			h.addMissing(s.Name)

@@ -131,6 +131,7 @@ func (s *Server) fetchAllEvents(ctx context.Context, partial []*occurrence, h *s
 		}
 
 		h.addMissing(found.missing...)
+		maps.Copy(h.unanswered, found.unanswered)
 		byAlert := map[string][]*apiv1.Event{}
 		for _, e := range found.events {
 			byAlert[e.GetSource()] = append(byAlert[e.GetSource()], e)

@@ -36,7 +36,7 @@ var gapTexts = map[string]string{
 	GapUnreachable: " is unreachable, so its routes are not shown, except for what they are known to have done.",
 	GapTooOld:      ", or a node on the way, runs a release that cannot explain its routes. Upgrade it.",
 	GapNotVisible:  " does not export its routes to this node, or you may not see them.",
-	GapUnsearched:  " did not answer the search of its event log, so notifications may be missing.",
+	GapUnsearched:  " could not supply all of its events, so notifications may be missing.",
 }
 
 // originOf is an alert's definition, or its subject if that is no longer known.

@@ -29,12 +29,14 @@ const (
 	clockSlack = 5 * time.Minute
 )
 
-// eventSearch collects events from all tiers, and records which nodes did not answer.
+const hasLostEvents = "it has lost events of that time"
+
+// eventSearch collects events from all tiers, and records the nodes whose events are missing.
 type eventSearch struct {
 	*view
 	from     model.Time
 	began    time.Time
-	missing  map[string]bool
+	missing  map[string]string // why, by the name of the node
 	warnings []string
 }
 
@@ -42,7 +44,7 @@ type eventSearch struct {
 // each tier pages by itself, often before the incident exists, and must not reveal its channels to a
 // site.
 func (v *view) notified(ctx context.Context, head *index.Stored) (lines []line, warnings []string) {
-	f := &eventSearch{view: v, from: head.OpenedAt, began: time.Now(), missing: map[string]bool{}}
+	f := &eventSearch{view: v, from: head.OpenedAt, began: time.Now(), missing: map[string]string{}}
 	incidentOf := map[string]string{}
 	for _, m := range v.members(head) {
 		incidentOf[m.ID] = m.incident.ID
@@ -115,10 +117,13 @@ func (f *eventSearch) search(ctx context.Context, filter *apiv1.EventFilter, vis
 			visit(e)
 		}
 		for _, node := range page.GetMissing() {
-			f.missing[node.GetName()] = true
+			f.missing[node.GetName()] = "it did not answer"
+			if node.GetReason() == "damaged" {
+				f.missing[node.GetName()] = hasLostEvents
+			}
 		}
 		if page.GetDamaged() > 0 {
-			f.missing[f.Name] = true
+			f.missing[f.Name] = hasLostEvents
 		}
 		q.After = page.GetCursor()
 	}
@@ -146,8 +151,8 @@ func (f *eventSearch) gaps(head *index.Stored) []string {
 		log, _ := root.Join(controller.EventsPath)
 		oldest := f.Variable(log, "oldest")
 		switch node := names[len(names)-1]; {
-		case f.missing[node]:
-			f.warnings = append(f.warnings, "notifications by "+node+" may be missing: it did not answer")
+		case f.missing[node] != "":
+			f.warnings = append(f.warnings, "notifications by "+node+" may be missing: "+f.missing[node])
 		case f.Variable(log, "dropped").Int64() > 0 && (oldest.IsNone() || oldest.Time() > f.from):
 			f.warnings = append(f.warnings, "notifications by "+node+" may be missing: its event log does not reach back so far")
 		}
