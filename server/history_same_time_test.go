@@ -156,3 +156,24 @@ func TestSameTimeWarningOutlastsSamplesAndReachesCopiesAndAlerts(t *testing.T) {
 	site.start("site")
 	expect("from rollups", site.Node)
 }
+
+func TestModelsPassOnTheSameTimeWarning(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	n := makeNode(t, "site")
+	sendBurst(t, n.Node, time.Now().Add(-time.Minute))
+	createFromText(t, n.Node, "/models/sum", "model", `formulas=total = promql("sum_over_time(amount[1h])")`, "interval=100ms")
+	createFromText(t, n.Node, "/models/named", "model", `formulas=warning = promql("sum_over_time(amount[1h])")`, "interval=100ms")
+	createFromText(t, n.Node, "/metrics/rules", "metrics-receiver")
+	createFromText(t, n.Node, "/models/rules", "model", "records=name,query,labels\ntotal,sum(sum_over_time(amount[1h])),\n", "receiver=/metrics/rules", "interval=1s")
+	for _, path := range []string{"/models/sum", "/models/rules"} {
+		n.waits(path+":warning", func(v string) bool { return strings.Contains(v, "share a time") })
+		n.waits(path+":problem", func(v string) bool { return v == " good" })
+	}
+	n.waits("/models/named:warning", func(v string) bool { return v == "15 good" })
+
+	createFromText(t, n.Node, "/history/coarse", "history-policy", "same_time=keep")
+	for _, path := range []string{"/models/sum", "/models/rules"} {
+		n.waits(path+":warning", func(v string) bool { return v == " good" })
+	}
+}

@@ -203,6 +203,7 @@ func (r *runner) runQuery(ctx context.Context, in *input) (any, model.Quality, e
 	if err != nil {
 		return nil, misconfigured, err
 	}
+	r.noteWarnings(answer)
 
 	quality := model.QualityGood
 	if len(answer.GetMissing()) > 0 || lacks.Has(lineage.Unanswered) {

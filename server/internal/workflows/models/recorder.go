@@ -128,6 +128,7 @@ func (r *recorder) query(ctx context.Context, rule *series.Recording, at time.Ti
 	if err := cmp.Or(err, series.CheckSize(answer)); err != nil {
 		return nil, nil, err
 	}
+	r.noteWarnings(answer)
 
 	results := map[string]result{}
 	for _, s := range answer.GetSeries() {

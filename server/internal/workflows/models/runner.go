@@ -48,6 +48,8 @@ type runner struct {
 	problem  string
 	units    []string // of the results so far; a variable that names no unit has that of its inputs
 
+	warning, nextWarning string // as last published, and of the evaluation that is running
+
 	seenGood map[model.Address]bool // the inputs of good() that have been good, in the first minutes after a start
 }
 
@@ -108,6 +110,9 @@ func (r *runner) declare(ctx context.Context) error {
 		own.Variables = append(own.Variables, model.Variable{Name: v.Name, Type: v.Type, Unit: v.Unit, Description: "Computed by the model."})
 	}
 	own.Variables = append(own.Variables, schema.Variables...)
+	if r.hasWarning() {
+		own.Variables = append(own.Variables, warningVariable)
+	}
 	encoded, err := proto.NewSchema(own)
 	c, exists := r.m.Tree.Lookup(r.path)
 	gone := !exists || c.ID != r.id
@@ -220,7 +225,12 @@ func (r *runner) publish(results []model.Sample, problem string) {
 		i := slices.IndexFunc(r.variables, func(v variable) bool {
 			return v.Name == declared.Name && v.Type == declared.Type && v.Unit == declared.Unit
 		})
+		isWarning := declared.Name == warningVariable.Name && declared.Type == model.TypeString && r.hasWarning()
 		switch {
+		case isWarning && r.previous != nil && r.nextWarning == r.warning:
+			continue
+		case isWarning:
+			sample = model.Sample{Value: model.String(r.nextWarning)}
 		case declared.Name == variableProblem && r.previous != nil && problem == r.problem:
 			continue
 		case declared.Name == variableProblem:
@@ -240,4 +250,5 @@ func (r *runner) publish(results []model.Sample, problem string) {
 		}
 	}
 	r.previous, r.problem = results, problem
+	r.warning, r.nextWarning = r.nextWarning, ""
 }
