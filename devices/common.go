@@ -19,6 +19,8 @@ const (
 	SettingParent       = "parent"
 	// SettingEarlier is set by the node, and keeps a device from continuing the history of another.
 	SettingEarlier = "earlier_device"
+	// SettingJoined is set by the node, and tells other tiers which removed devices this one continues.
+	SettingJoined = "joined_devices"
 
 	// SettingProfile is not common to all devices. Every driver that supports profiles uses this
 	// name, so that the node can restart a device when its profile changes. Empty lets the driver
@@ -78,6 +80,7 @@ func Complete(own *model.Schema) *model.Schema {
 		model.Option(SettingEnabled, model.Plain, model.Bool(true), "Set to false to stop polls and calls. The last values stay readable."),
 		model.EmptyOption(SettingParent, model.Connects, model.TypeRef, "Device of this node through which this one is reached. This device is suspended while its parent has failed or does not respond."),
 		model.EmptyOption(SettingEarlier, model.Describes, model.TypeString, "Set by the node: the path at which a device of another kind or address has left a history. Reset it to continue that history."),
+		model.EmptyOption(SettingJoined, model.Describes, model.TypeString, "Set by the node: the IDs of the earlier devices that were joined with this one, separated by commas."),
 	}, func(common model.Setting) bool {
 		return (common.Name == SettingPollInterval || common.Name == SettingTimeout) && own.SettingIndex(common.Name) >= 0
 	}))
@@ -98,6 +101,12 @@ func Complete(own *model.Schema) *model.Schema {
 		},
 	}})
 	return &s
+}
+
+// IsOfSuccession reports whether a setting is one of those that relate a device to earlier ones. Only
+// the node sets them, and they are not copied to another device.
+func IsOfSuccession(setting string) bool {
+	return setting == SettingEarlier || setting == SettingJoined
 }
 
 // identifyingSettings say which piece of equipment a device is, whichever of them its driver has.

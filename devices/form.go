@@ -12,6 +12,7 @@ var sharedForm = model.Form{
 	{Setting: SettingTimeout, Min: "1ms", Max: "10m"},
 	{Setting: SettingParent, Kinds: []string{"device"}},
 	{Setting: SettingEarlier, Internal: true},
+	{Setting: SettingJoined, Internal: true},
 	{Setting: "ca", Syntax: model.SyntaxLines},
 	{Setting: SettingClientCertificate, Syntax: model.SyntaxLines},
 	{Setting: SettingClientKey, Syntax: model.SyntaxLines},

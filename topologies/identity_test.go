@@ -243,6 +243,10 @@ func TestNewDeviceContinuesAHistoryOnlyWithTheSameAddress(t *testing.T) {
 		for range 2 {
 			n.same("with another address", n.heats("hq", device, false), "3")
 			n.same("with the earlier device", n.heats("hq", device, true), "1 2 3")
+			chart, err := n.at("hq").History.History(n.Context(), &apiv1.HistoryRequest{Address: device + "/slots/a:heat", From: "2026-01-02T00:00:00Z"})
+			n.must(err)
+			n.contains("the chart's notice", fmt.Sprint(chart.GetWarnings()), "an earlier device")
+			n.omits("the chart's notice, which the console shows as plain text", fmt.Sprint(chart.GetWarnings()), "`")
 			n.same("the mark", n.get("hq", device+":earlier_device"), "/devices/meter")
 			n.same("the events", n.said("hq", device), "old@"+device+"!")
 			n.restart("berlin")

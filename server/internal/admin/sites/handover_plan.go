@@ -231,7 +231,7 @@ func (h *handover) planDevice(ctx context.Context) error {
 	var unseen []string
 	for _, s := range h.cfg.Kinds[device.Schema.Kind].Schema.Settings {
 		switch {
-		case s.Local, s.Name == devices.SettingEarlier:
+		case s.Local, devices.IsOfSuccession(s.Name):
 		case s.Secret:
 			h.secrets = append(h.secrets, s.Name)
 		case device.Schema.SettingIndex(s.Name) < 0:
@@ -292,7 +292,7 @@ func (h *handover) dropUnsetSecrets(ctx context.Context) {
 func (h *handover) copyOf(c *tree.Context, at model.Path) router.Edit {
 	e := router.Edit{Op: controller.OpCreate, Path: at, Kind: c.Schema.Kind, Label: &c.Label, Tags: proto.TagsOf(c.Extra)}
 	for i, value := range c.Settings {
-		if s := &c.Schema.Settings[i]; !s.Secret && !value.IsNone() && s.Name != devices.SettingEarlier {
+		if s := &c.Schema.Settings[i]; !s.Secret && !value.IsNone() && !devices.IsOfSuccession(s.Name) {
 			e.Settings = append(e.Settings, model.Argument{Name: s.Name, Value: value})
 		}
 	}

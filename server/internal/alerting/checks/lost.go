@@ -23,7 +23,7 @@ var PartLost = profiles.DeviceCheck{
 }
 
 // neutralSettings do not decide which parts a device shows.
-var neutralSettings = []string{devices.SettingPollInterval, devices.SettingTimeout, devices.SettingEnabled, devices.SettingParent, devices.SettingMember, devices.SettingEarlier, "user"}
+var neutralSettings = []string{devices.SettingPollInterval, devices.SettingTimeout, devices.SettingEnabled, devices.SettingParent, devices.SettingMember, devices.SettingEarlier, devices.SettingJoined, "user"}
 
 // addressSettings say where a device is. Another address may be other hardware in its place.
 var addressSettings = []string{"address", "host", "server", "port"}

@@ -61,7 +61,7 @@ func (h *Hub) identitySetting(kind string) string {
 // Count returns how many devices the node has.
 func (h *Hub) Count() int { return h.Manager.Stats().Devices }
 
-func isImplied(_ *tree.Context, setting string) bool { return setting == devices.SettingEarlier }
+func isImplied(_ *tree.Context, setting string) bool { return devices.IsOfSuccession(setting) }
 
 // Succession decides devices.SettingEarlier, for a proposal and for a device that moves.
 type Succession interface {

@@ -29,7 +29,7 @@ const (
 
 // inherited are the settings of the driver that a list has too, and hands to its devices.
 var inherited = slices.DeleteFunc(devices.Complete(prometheus.Driver{}.Schema()).Settings, func(s model.Setting) bool {
-	return slices.Contains([]string{"url", "job", "instance", "labels", devices.SettingEnabled, devices.SettingParent, devices.SettingEarlier}, s.Name)
+	return slices.Contains([]string{"url", "job", "instance", "labels", devices.SettingEnabled, devices.SettingParent}, s.Name) || devices.IsOfSuccession(s.Name)
 })
 
 var schema = model.Schema{

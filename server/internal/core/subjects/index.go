@@ -35,6 +35,7 @@ type Index struct {
 
 	partless   map[model.Path]bool                  // devices that have no summaries, although others of their kind do
 	addressed  map[model.Path]bool                  // the strays in the tree
+	joined     map[model.Path][]model.ContextID     // for mounted devices, the earlier ones that they continue
 	deviceDown map[model.Path]*entry                // each definition of that name
 	central    map[model.Path]map[model.Path]*entry // definitions that may watch mounted devices, by their owner's root
 }
@@ -73,6 +74,7 @@ func New(kinds Kinds) *Index {
 		kinds:   kinds,
 		entries: map[model.Path]*entry{}, mounts: map[model.Path]mount{}, points: map[model.Path]int{}, deviceDown: map[model.Path]*entry{},
 		central: map[model.Path]map[model.Path]*entry{}, partless: map[model.Path]bool{}, addressed: map[model.Path]bool{},
+		joined: map[model.Path][]model.ContextID{},
 	}
 }
 
@@ -136,7 +138,7 @@ func (x *Index) Windows() (paths []model.Path) {
 // Observes reports whether the index needs the contexts of a kind.
 func (x *Index) Observes(kind string) bool {
 	traits := &x.Declared(kind).Traits
-	hasIndexedTrait := traits.OptionalParts || traits.HoldsAddresses()
+	hasIndexedTrait := traits.OptionalParts || traits.HoldsAddresses() || traits.Status == model.ByDeviceState
 	return hasIndexedTrait || access.HasSubject(kind) || kind == kindMount
 }
 
@@ -156,6 +158,7 @@ func (x *Index) Put(c tree.Context) {
 	if declared.Traits.OptionalParts {
 		x.partless[c.Path] = !declared.HasSummaries(c.Schema)
 	}
+	x.noteJoins(&c)
 	if !access.HasSubject(c.Schema.Kind) {
 		return
 	}
@@ -213,6 +216,7 @@ func (x *Index) remove(path model.Path) {
 	delete(x.deviceDown, path)
 	delete(x.partless, path)
 	delete(x.addressed, path)
+	delete(x.joined, path)
 }
 
 func (x *Index) putMount(c *tree.Context) {

@@ -15,7 +15,7 @@ import (
 type Place struct {
 	Path model.Path
 	Kind string // empty if it is no longer known
-	// Removed means that the context is gone. Otherwise it was handed over, and Path is that of its heir.
+	// Removed means that the context is gone. Otherwise it was handed over or joined, and Path is that of its heir.
 	Removed bool
 }
 
@@ -40,10 +40,15 @@ func (x *Index) LastPlace(id model.ContextID) (Place, bool) {
 			return heir, true
 		}
 	}
-	return x.PlaceOfRemoval(id)
+
+	place, known := x.PlaceOfRemoval(id)
+	if heir, has := x.joinedHeirOf(id); known && has {
+		return heir, true
+	}
+	return place, known
 }
 
-// PlaceOfRemoval is LastPlace without handovers.
+// PlaceOfRemoval is LastPlace without handovers and joins.
 func (x *Index) PlaceOfRemoval(id model.ContextID) (Place, bool) {
 	tombstone, _ := x.tree.Removed(id)
 	folder, isOfDevice := devicesAbove(tombstone.Path)

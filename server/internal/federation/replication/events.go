@@ -292,11 +292,11 @@ func (t *eventFilter) shownContext(id model.ContextID) *tree.Context {
 func (t *eventFilter) findsRemoved(id model.ContextID) bool {
 	in := t.exports.replication
 	tombstone, _ := in.Tree.Removed(id)
-	if len(in.Tree.ByID(id)) > 0 || !t.within.Contains(tombstone.Path) || tombstone.Kind == "" && t.export.byKind {
+	if len(in.Tree.ByID(id)) > 0 || tombstone.Kind == "" && t.export.byKind {
 		return false
 	}
-	_, known := in.searcher.PlaceOf(id)
-	return known
+	place, known := in.searcher.PlaceOf(id)
+	return known && (t.within.Contains(tombstone.Path) || t.within.Contains(place.Path)) // they differ after a join
 }
 
 // removedContext rebuilds a removed context from its tombstone, so that its earlier events can

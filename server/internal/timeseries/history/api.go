@@ -97,7 +97,7 @@ func (h *History) History(ctx context.Context, wire *apiv1.HistoryRequest) (*api
 	}
 
 	if _, isApart := subjects.KeptApart(h.cfg.Tree, c.Path); isApart && !q.Earlier && s.hasHoles(q.From[0]) {
-		out.Warnings = append(out.Warnings, "an earlier device was at this path, and its history is kept apart; `banyan history join` continues it")
+		out.Warnings = append(out.Warnings, "an earlier device was at this path, and its history is kept apart until you join the two")
 	}
 
 	switch {

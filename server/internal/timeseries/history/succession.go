@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"banyan/access"
 	"banyan/devices"
@@ -20,13 +21,14 @@ import (
 
 // A new device continues the history that a removed one has left at its path only if it has the same kind
 // and address. Otherwise it gets devices.SettingEarlier, which keeps their series apart. Resetting that joins
-// them as a handover would.
+// them as a handover would, and devices.SettingJoined tells the tiers above.
 
 // CheckSuccession sets devices.SettingEarlier for a new device, and joins the histories if a proposal resets it.
 func (h *History) CheckSuccession(ctx context.Context, p *controller.Proposal) error {
 	given, isGiven := p.Given(devices.SettingEarlier)
 	if p.Op == controller.OpCreate {
-		p.Settings = slices.DeleteFunc(p.Settings, func(a model.Argument) bool { return a.Name == devices.SettingEarlier })
+		p.Settings = slices.DeleteFunc(p.Settings, func(a model.Argument) bool { return devices.IsOfSuccession(a.Name) })
+		h.publishJoins(p, h.handovers.index.Load().lineages[p.Restores])
 		earlier, err := h.earlierDevice(ctx, p)
 		if earlier != "" && h.cfg.Releases.CanStore(p.Schema.Kind, devices.SettingEarlier) {
 			p.Settings = append(p.Settings, model.Argument{Name: devices.SettingEarlier, Value: model.String(earlier)})
@@ -34,6 +36,9 @@ func (h *History) CheckSuccession(ctx context.Context, p *controller.Proposal) e
 		return err
 	}
 
+	if joined, isGiven := p.Given(devices.SettingJoined); isGiven && joined.Text() != p.At.SettingNamed(devices.SettingJoined).Text() {
+		return invalid.Setting(devices.SettingJoined, "leave it as it is", "only the node sets it")
+	}
 	switch present := p.At.SettingNamed(devices.SettingEarlier).Text(); {
 	case !isGiven || given.Text() == present:
 		return nil
@@ -100,6 +105,7 @@ func (h *History) join(ctx context.Context, p *controller.Proposal, path model.P
 		earlier.Until = r.Until
 	}
 	joined := lineage{p.Path, append(slices.Clone(h.handovers.index.Load().lineages[p.At.ID].Predecessors), earlier)}
+	h.publishJoins(p, joined)
 
 	value, _ := json.Marshal(joined) // paths and IDs always encode
 	p.Also = append(p.Also, store.PutRecord{Space: spaceHandovers, Key: p.At.ID.String(), Value: value})
@@ -111,6 +117,20 @@ func (h *History) join(ctx context.Context, p *controller.Proposal, path model.P
 		}
 	}
 	return nil
+}
+
+// publishJoins adds devices.SettingJoined to a proposal, if a user has joined earlier devices in a lineage.
+func (h *History) publishJoins(p *controller.Proposal, l lineage) {
+	var ids []string
+	for _, earlier := range l.Predecessors {
+		if id, has := earlier.Contexts[model.Root]; has && earlier.Kinds != nil {
+			ids = append(ids, id.String())
+		}
+	}
+	if len(ids) > 0 && h.cfg.Releases.CanStore(p.Schema.Kind, devices.SettingJoined) {
+		p.Settings = slices.DeleteFunc(p.Settings, func(a model.Argument) bool { return a.Name == devices.SettingJoined })
+		p.Settings = append(p.Settings, model.Argument{Name: devices.SettingJoined, Value: model.String(strings.Join(ids, ","))})
+	}
 }
 
 // leftAt returns the series that other devices than one have left at and below a path, the oldest first.
