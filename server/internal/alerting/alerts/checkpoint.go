@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -51,14 +52,14 @@ type checkpoint struct {
 	at     model.Time
 }
 
-// runCheckpoints stores the running timers until ctx ends, and once more then.
+// runCheckpoints stores the running timers and the removed faults until ctx ends, and once more then.
 func (e *engine) runCheckpoints(ctx context.Context) error {
 	for stopping := false; !stopping; {
 		backoff.Sleep(ctx, checkpointCheckEvery)
 		stopping = ctx.Err() != nil
 		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownCommitTimeout)
-		if err := e.saveTimers(last, stopping); err != nil {
-			e.Log.Debug("the timers of alerts cannot be stored now", "error", err)
+		if err := errors.Join(e.saveTimers(last, stopping), e.saveRemoved(last)); err != nil {
+			e.Log.Debug("the timers or the handling of alerts cannot be stored now", "error", err)
 			backoff.Sleep(ctx, checkpointEvery)
 		}
 		cancel()

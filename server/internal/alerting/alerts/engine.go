@@ -51,6 +51,7 @@ type engine struct {
 	phases      map[model.Path]phase     // what was last published for each window
 	records     map[model.Path]*instance // by the path of their contexts
 	inherited   map[faultKey]inheritance // see ContinueHandling
+	removed     removedFaults
 	timers      timers
 	bindings
 	consequences
@@ -246,6 +247,9 @@ func (h host) Transition(r *lifecycle.Record, entry lifecycle.Entry) (serial, lo
 	e.journal = append(e.journal, transition{entry, h.in.def.id, *r})
 	e.markDirty(h.in)
 	e.planAction(h.in, entry.Kind)
+	if entry.Kind == lifecycle.Withdrawn {
+		e.noteWithdrawn(h.in, r)
+	}
 	return e.serial, e.logged
 }
 

@@ -239,6 +239,8 @@ func (e *engine) sweep() {
 		e.scanBlindLimits()
 	}
 
+	e.expireRemoved()
+
 	var closed []*instance
 	for _, in := range e.records {
 		if in.NoteSetBack(e.now) {

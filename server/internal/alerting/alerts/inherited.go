@@ -12,8 +12,8 @@ import (
 	"banyan/server/internal/core/controller"
 )
 
-// inheritWithin is how long after a handover an alert is taken for the fault that the former owner had. It
-// is counted from the end of the alert's delay.
+// inheritWithin is how long after a handover or an undo an alert is taken for the fault that the device had
+// before. It is counted from the end of the alert's delay.
 const inheritWithin = 15 * time.Minute
 
 // faultKey names a fault in a way that is the same before and after a handover.
@@ -54,8 +54,15 @@ func (s *Service) ContinueHandling(by access.Principal, device model.Path, all [
 	}
 }
 
+// IsReplaced implements lifecycle.Heir.
+func (h host) IsReplaced() bool { return h.e.isReplaced(h.in) }
+
 // Inherited implements lifecycle.Heir. Only the first occurrence of a fault inherits.
-func (h host) Inherited(r *lifecycle.Record) (actions []lifecycle.Action) {
+func (h host) Inherited(r *lifecycle.Record) []lifecycle.Action {
+	return append(h.e.asBeforeRemoval(r), h.asBeforeHandover(r)...)
+}
+
+func (h host) asBeforeHandover(r *lifecycle.Record) (actions []lifecycle.Action) {
 	if len(h.e.inherited) == 0 {
 		return nil
 	}

@@ -189,7 +189,7 @@ func (e *engine) followMounts() {
 	}
 }
 
-// hasLostDevice reports whether the device of an alert on events is gone, so that no event could clear it.
+// hasLostDevice reports whether the device of an alert is gone. Another one may have its path.
 func (e *engine) hasLostDevice(in *instance) bool {
 	subject := in.Record.Subject
 	if subject.IsZero() || len(e.Tree.ByID(subject)) > 0 {
@@ -199,5 +199,23 @@ func (e *engine) hasLostDevice(in *instance) bool {
 		return false
 	}
 	device, there := e.deviceOf(in.path)
-	return !there || !subjects.IsOlder(device.ID, subject) // otherwise only a part is gone, which may return
+	return !there || device.Path == in.path || !subjects.IsOlder(device.ID, subject) // otherwise only a part is gone, which may return
+}
+
+// isReplaced reports whether another device has the path of the one that an instance's record is about.
+func (e *engine) isReplaced(in *instance) bool {
+	_, there := e.deviceOf(in.path)
+	return there && e.hasLostDevice(in)
+}
+
+// checkSubject handles an open alert whose variable is bound in another context than it was raised for.
+func (e *engine) checkSubject(in *instance, c *tree.Context) {
+	switch r := in.Record; {
+	case !r.Open(), r.Subject == c.ID:
+	case e.isReplaced(in):
+		in.Retire(e.step(in, nil), "its device was removed")
+	case len(e.Tree.ByID(r.Subject)) == 0: // a part has returned with a new ID
+		r.Subject = c.ID
+		e.markDirtyDeferred(in)
+	}
 }

@@ -307,6 +307,9 @@ func (e *engine) load(ctx context.Context) error {
 	if err := e.loadTimers(ctx); err != nil {
 		return err
 	}
+	if err := e.loadRemoved(ctx); err != nil {
+		return err
+	}
 	if err := e.blind.Load(ctx, e.now); err != nil {
 		return err
 	}

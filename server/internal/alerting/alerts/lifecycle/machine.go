@@ -185,16 +185,20 @@ func (m *Machine) Dismiss(s Step, e Entry) {
 func (m *Machine) Pending() bool { return !m.Active() && m.Timer.Verdict == Raise }
 
 // raise begins a new occurrence. The flap history carries over, and shelving unless this one is
-// worse; an acknowledgement never does.
+// worse or of another device; an acknowledgement never does.
 func (m *Machine) raise(s Step) {
 	r := &Record{Occurrence: Occurrence{Since: s.Now, Count: 1}, Status: Status{Active: true}}
+	heir, isHeir := s.Host.(Heir)
 	if old := m.Record; old != nil {
+		isReplaced := isHeir && heir.IsReplaced()
 		if old.Open() {
-			r.AssignedTo = old.AssignedTo
+			if !isReplaced {
+				r.AssignedTo = old.AssignedTo
+			}
 			m.close(s, "raised again")
 		}
 		r.Predecessors = Predecessors{Previous: old.End(), Earlier: old.recoveries()}
-		if m.shelvedUntil() > s.Now {
+		if m.shelvedUntil() > s.Now && !isReplaced {
 			r.ShelvedAt = old.ShelvedAt
 			r.Shelf = old.shelf(old.Severity)
 			r.SetBack = old.SetBack
@@ -209,15 +213,17 @@ func (m *Machine) raise(s Step) {
 	}
 	r.Note(s, Entry{Kind: Raised})
 	r.countRaise(s)
-	if heir, is := s.Host.(Heir); is {
+	if isHeir {
 		for _, a := range heir.Inherited(r) {
 			_ = m.Act(s, a) // one that is no longer valid, such as a shelf that has ended, is left out
 		}
 	}
 }
 
-// Heir is a Host whose alerts may continue those of another node.
+// Heir is a Host whose alerts may continue those of another node, or those from before a removal.
 type Heir interface {
+	// IsReplaced reports whether the machine's record is of an earlier device at the same path.
+	IsReplaced() bool
 	// Inherited returns the actions with which a new occurrence begins.
 	Inherited(r *Record) []Action
 }
