@@ -1,6 +1,7 @@
 package topologies
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -13,8 +14,31 @@ import (
 // lostSensor is the one value of the building that is meant to be bad.
 const lostSensor = "/devices/room-103/analog-input-2:value"
 
+// unpluggedMeter is the device that the demo disconnects, with its node.
+const unpluggedMeter = "berlin/devices/meter"
+
+func (q *quietRun) history(node string, request *apiv1.HistoryRequest) *apiv1.HistoryResponse {
+	time.Sleep(5 * time.Millisecond) // within api_rate
+	past, err := q.at(node).History.History(q.Context(), request)
+	q.must(err)
+	return past
+}
+
+// qualities returns those that a variable has had since a time.
+func (q *quietRun) qualities(node string, address model.Address, from string) string {
+	seen := map[string]bool{}
+	for request := (&apiv1.HistoryRequest{Address: address.String(), From: from, Limit: 10_000}); request.GetFrom() != ""; {
+		page := q.history(node, request)
+		for _, s := range page.GetSamples() {
+			seen[strings.TrimSuffix(s.GetQuality()+"/"+s.GetReason(), "/")] = true
+		}
+		request.From = page.GetNext()
+	}
+	return strings.Join(slices.Sorted(maps.Keys(seen)), " ")
+}
+
 // expectNoDoubt checks that a healthy node has raised only some alerts, and has marked nothing since
-// a time as stale, estimated or missing.
+// a time as stale, estimated or missing. A variable that its device does not supply has no value to doubt.
 func (q *quietRun) expectNoDoubt(node string, since time.Time, alerts ...string) {
 	events, err := q.at(node).Events.Search(q.Context(), &apiv1.SearchRequest{Filter: &apiv1.EventFilter{Name: "alert_raised"}, Log: "alert", Limit: 1000})
 	q.must(err)
@@ -44,13 +68,19 @@ func (q *quietRun) expectNoDoubt(node string, since time.Time, alerts ...string)
 
 	from, rollups := since.Format(time.RFC3339), 0
 	for _, address := range numbers {
-		past, err := q.at(node).History.History(q.Context(), &apiv1.HistoryRequest{Address: address.String(), From: from, Step: "5m"})
-		q.must(err)
+		past := q.history(node, &apiv1.HistoryRequest{Address: address.String(), From: from, Step: "5m"})
 		rollups += len(past.GetRollups())
 		isCertain := func(r *apiv1.HistoryRollup) bool { return !r.GetGap() && !r.GetEstimated() }
 		doubts := slices.DeleteFunc(past.GetRollups(), isCertain)
-		if doubted := len(doubts)+len(past.GetWarnings()) > 0; doubted != (address.String() == lostSensor) {
-			q.Errorf("%s at %s has %d doubted rollups: %v %q", address, node, len(doubts), doubts[:min(len(doubts), 1)], past.GetWarnings())
+		qualities := ""
+		if len(doubts) > 0 {
+			qualities = q.qualities(node, address, from)
+		}
+		isAbsent := qualities == "bad/not-supported" || qualities == "uncertain/not-yet-read"
+		isUnplugged := node+address.Path.String() == unpluggedMeter && qualities == "bad/no-response good"
+		doubted := len(doubts) > 0 && !isAbsent && !isUnplugged || len(past.GetWarnings()) > 0
+		if doubted != (address.String() == lostSensor) {
+			q.Errorf("%s at %s was %q, and has %d doubted rollups: %v %q", address, node, qualities, len(doubts), doubts[:min(len(doubts), 1)], past.GetWarnings())
 		}
 	}
 	for _, meter := range meters {

@@ -12,12 +12,8 @@ import (
 	"banyan/store"
 )
 
-const (
-	// spaceMoves has a references.Done for each move and handover that was made at this node, in order.
-	spaceMoves = "moves"
-	// maxMoves is how many of them are kept.
-	maxMoves = 100_000
-)
+// spaceMoves has a references.Done for each move and handover that was made at this node, in order.
+const spaceMoves = "moves"
 
 // MoveRecord returns the change that adds a move to those that Moves returns.
 func (r *Router) MoveRecord(from, to model.Path, kind string) store.Change {
@@ -49,19 +45,21 @@ func (r *Router) Moves(ctx context.Context, since model.Time) (moves []reference
 	return moves, err
 }
 
-// TrimMoves deletes some of the oldest moves, if there are too many.
-func (r *Router) TrimMoves(ctx context.Context) error {
-	const perCommit = 1000
+// TrimMoves deletes all but the latest moves.
+func (r *Router) TrimMoves(ctx context.Context, keep int) error {
+	const perCommit = 200
 	var changes []store.Change
 	count := 0
 	err := r.Commits.Store.RecordsBackward(ctx, spaceMoves, "", func(key string, _ []byte) error {
-		if count++; count > maxMoves {
+		if count++; count > keep {
 			changes = append(changes, store.DeleteRecord{Space: spaceMoves, Key: key})
 		}
 		return nil
 	})
-	if err == nil && len(changes) > 0 {
-		_, err = r.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: changes[max(0, len(changes)-perCommit):]})
+	for part := range slices.Chunk(changes, perCommit) {
+		if err == nil {
+			_, err = r.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: part})
+		}
 	}
 	return err
 }

@@ -70,7 +70,7 @@ func consumptionCharts(tables []*document.Table) []document.Chart {
 	if i := slices.IndexFunc(tables, func(t *document.Table) bool { return t.Title == "Totals by period" }); i >= 0 {
 		return overTime(tables[i], "Total consumption", "consumption")
 	}
-	if len(each.Rows) > 1 && cell(each, each.Rows[0], "counter") == cell(each, each.Rows[1], "counter") {
+	if len(each.Rows) > 1 && cell(each, each.Rows[0], "period") != cell(each, each.Rows[1], "period") {
 		return overTime(each, "Consumption", "consumption")
 	}
 	var charts []document.Chart // there is one step, so the counters of each unit are compared

@@ -16,6 +16,9 @@ import (
 // checkMovesEvery is how often paths are compared without a signal, to notice moves on lower tiers.
 const checkMovesEvery = time.Minute
 
+// keptMoves is how many of its own moves a node keeps for reports.
+const keptMoves = 100_000
+
 // noteMounts wakes runMoves when a mount has changed.
 func (h *History) noteMounts(changed []tree.Context, removed []tree.Tombstone) {
 	if slices.ContainsFunc(changed, func(c tree.Context) bool { return c.Schema.Kind == controller.KindMount }) ||
@@ -47,7 +50,7 @@ func (h *History) runMoves(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-trims:
-			if err := h.cfg.Router.TrimMoves(ctx); err != nil {
+			if err := h.cfg.Router.TrimMoves(ctx, keptMoves); err != nil {
 				h.cfg.Log.Debug("the oldest moves cannot be deleted yet", "error", err)
 			}
 		case <-h.sitesMoved:
