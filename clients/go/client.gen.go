@@ -858,7 +858,7 @@ type AlertDetail struct {
 	// Closed It is no longer open.
 	Closed bool `json:"closed"`
 
-	// Missing Nodes whose event logs could not be searched.
+	// Missing Nodes whose event logs could not be searched in full: they did not answer, or have lost events.
 	Missing *[]string `json:"missing,omitempty"`
 
 	// Timeline Oldest first.
@@ -1079,7 +1079,7 @@ type AlertStats struct {
 	// From The start of the period.
 	From string `json:"from"`
 
-	// Missing Nodes whose event logs could not be searched.
+	// Missing Nodes whose event logs could not be searched in full: they did not answer, or have lost events.
 	Missing []string `json:"missing"`
 
 	// MoreMissing How many nodes are missing besides those that are named.
@@ -1913,7 +1913,7 @@ type EventCounts struct {
 	// Gaps The times from which events are missing, or may be: the newest 100.
 	Gaps *[]EventGap `json:"gaps,omitempty"`
 
-	// Missing Nodes that did not answer. Their events that are replicated to other nodes were counted.
+	// Missing Nodes that did not answer, or have lost events. Their events that are replicated to other nodes were counted.
 	Missing []MissingNode `json:"missing"`
 
 	// MoreMissing How many nodes are missing besides those that are named.
@@ -1959,7 +1959,7 @@ type EventGap struct {
 	// Examples: /sites/berlin/devices/syslog
 	Path string `json:"path"`
 
-	// Reason files (missing or damaged), restore, restart, crash, failover, clock (its events may be misdated), or late (a rule could not count late events).
+	// Reason files (missing or damaged), restore, restart, crash, failover, not-listening (the receiver could not listen; until is the present time while that lasts), clock (its events may be misdated), or late (a rule could not count late events).
 	//
 	// Examples: restart
 	Reason string `json:"reason"`
@@ -3613,7 +3613,7 @@ type SearchPage struct {
 	// Gaps The times from which events are missing, or may be: the newest 100.
 	Gaps *[]EventGap `json:"gaps,omitempty"`
 
-	// Missing Nodes that did not answer. Their events that are replicated to other nodes were searched.
+	// Missing Nodes that did not answer, or have lost events. Their events that are replicated to other nodes were searched.
 	Missing []MissingNode `json:"missing"`
 
 	// MoreMissing How many nodes are missing besides those that are named.

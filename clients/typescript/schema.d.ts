@@ -1092,7 +1092,7 @@ export interface components {
             alert: components["schemas"]["Alert"];
             /** @description It is no longer open. */
             closed: boolean;
-            /** @description Nodes whose event logs could not be searched. */
+            /** @description Nodes whose event logs could not be searched in full: they did not answer, or have lost events. */
             missing?: string[];
             /** @description Oldest first. */
             timeline: components["schemas"]["AlertEntry"][];
@@ -1269,7 +1269,7 @@ export interface components {
             floods: components["schemas"]["AlertFlood"][];
             /** @description The start of the period. */
             from: string;
-            /** @description Nodes whose event logs could not be searched. */
+            /** @description Nodes whose event logs could not be searched in full: they did not answer, or have lost events. */
             missing: string[];
             /**
              * Format: int32
@@ -2053,7 +2053,7 @@ export interface components {
             damaged?: number;
             /** @description The times from which events are missing, or may be: the newest 100. */
             gaps?: components["schemas"]["EventGap"][];
-            /** @description Nodes that did not answer. Their events that are replicated to other nodes were counted. */
+            /** @description Nodes that did not answer, or have lost events. Their events that are replicated to other nodes were counted. */
             missing: components["schemas"]["MissingNode"][];
             /**
              * Format: int64
@@ -2102,7 +2102,7 @@ export interface components {
              */
             path: string;
             /**
-             * @description files (missing or damaged), restore, restart, crash, failover, clock (its events may be misdated), or late (a rule could not count late events).
+             * @description files (missing or damaged), restore, restart, crash, failover, not-listening (the receiver could not listen; until is the present time while that lasts), clock (its events may be misdated), or late (a rule could not count late events).
              * @example restart
              */
             reason: string;
@@ -3605,7 +3605,7 @@ export interface components {
             events: components["schemas"]["Event"][];
             /** @description The times from which events are missing, or may be: the newest 100. */
             gaps?: components["schemas"]["EventGap"][];
-            /** @description Nodes that did not answer. Their events that are replicated to other nodes were searched. */
+            /** @description Nodes that did not answer, or have lost events. Their events that are replicated to other nodes were searched. */
             missing: components["schemas"]["MissingNode"][];
             /**
              * Format: int64

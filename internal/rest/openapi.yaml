@@ -298,7 +298,7 @@ components:
           description: It is no longer open.
           type: boolean
         missing:
-          description: Nodes whose event logs could not be searched.
+          description: "Nodes whose event logs could not be searched in full: they did not answer, or have lost events."
           items:
             type: string
           type: array
@@ -598,7 +598,7 @@ components:
           description: The start of the period.
           type: string
         missing:
-          description: Nodes whose event logs could not be searched.
+          description: "Nodes whose event logs could not be searched in full: they did not answer, or have lost events."
           items:
             type: string
           type: array
@@ -1694,7 +1694,7 @@ components:
             $ref: "#/components/schemas/EventGap"
           type: array
         missing:
-          description: Nodes that did not answer. Their events that are replicated to other nodes were counted.
+          description: Nodes that did not answer, or have lost events. Their events that are replicated to other nodes were counted.
           items:
             $ref: "#/components/schemas/MissingNode"
           type: array
@@ -1753,7 +1753,7 @@ components:
             - /sites/berlin/devices/syslog
           type: string
         reason:
-          description: files (missing or damaged), restore, restart, crash, failover, clock (its events may be misdated), or late (a rule could not count late events).
+          description: files (missing or damaged), restore, restart, crash, failover, not-listening (the receiver could not listen; until is the present time while that lasts), clock (its events may be misdated), or late (a rule could not count late events).
           examples:
             - restart
           type: string
@@ -3926,7 +3926,7 @@ components:
             $ref: "#/components/schemas/EventGap"
           type: array
         missing:
-          description: Nodes that did not answer. Their events that are replicated to other nodes were searched.
+          description: Nodes that did not answer, or have lost events. Their events that are replicated to other nodes were searched.
           items:
             $ref: "#/components/schemas/MissingNode"
           type: array
