@@ -192,7 +192,7 @@ func (o *outage) gone(node string) (gone map[uint64]bool, uncounted int, err err
 			} else { // further up that may stay so
 				o.uncounted[first.Number] = last.Number - first.Number + 1
 			}
-		} else if err := o.counted(first.Number, last.Number, cells[8:]); err != nil {
+		} else if err := o.counted(first.Number, last.Number, cells[8:14]); err != nil {
 			return nil, 0, err
 		}
 	}
