@@ -8,6 +8,7 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"math/big"
 	"net"
@@ -129,7 +130,9 @@ func TestLimitsAreClearRefusals(t *testing.T) {
 	contains(t, other.refusal("b", "1"), "0x97", "max_devices")
 	contains(t, other.refusal("banyan/values/a", "1"), "0x99")
 	_, err = second.Publish(t.Context(), &paho.Publish{Topic: "a", Payload: []byte(strings.Repeat("x", 4000))})
-	check(t, err)
+	if !errors.Is(err, net.ErrClosed) { // the refusal can arrive, and close the client, before it has written the payload
+		check(t, err)
+	}
 	second.expectEnd(0x95, "max_packet")
 	s.await("/devices/broker:last_refusal", "larger than 2048 bytes", "good")
 
