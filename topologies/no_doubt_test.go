@@ -30,7 +30,11 @@ func (q *quietRun) qualities(node string, address model.Address, from string) st
 	for request := (&apiv1.HistoryRequest{Address: address.String(), From: from, Limit: 10_000}); request.GetFrom() != ""; {
 		page := q.history(node, request)
 		for _, s := range page.GetSamples() {
-			seen[strings.TrimSuffix(s.GetQuality()+"/"+s.GetReason(), "/")] = true
+			quality := strings.TrimSuffix(s.GetQuality()+"/"+s.GetReason(), "/")
+			if quality == "good" && s.GetValue().AsInterface() == nil {
+				quality = "empty" // like the forecast of a disk that does not fill
+			}
+			seen[quality] = true
 		}
 		request.From = page.GetNext()
 	}
@@ -76,7 +80,7 @@ func (q *quietRun) expectNoDoubt(node string, since time.Time, alerts ...string)
 		if len(doubts) > 0 {
 			qualities = q.qualities(node, address, from)
 		}
-		isAbsent := qualities == "bad/not-supported" || qualities == "uncertain/not-yet-read"
+		isAbsent := slices.Contains([]string{"empty", "bad/not-supported", "uncertain/not-yet-read"}, qualities)
 		isUnplugged := node+address.Path.String() == unpluggedMeter && qualities == "bad/no-response good"
 		doubted := len(doubts) > 0 && !isAbsent && !isUnplugged || len(past.GetWarnings()) > 0
 		if doubted != (address.String() == lostSensor) {
