@@ -100,6 +100,7 @@ func TestFindingLeadsToItsEvents(t *testing.T) {
 	berlin.tells("/devices/hall", "a wrong password for root from 10.0.0.9", "b wrong password for root from 10.0.0.8", "c hello", "a wrong password for adm from 10.0.0.9",
 		"c wrong password for x from 10.0.0.9")
 	hq.until("the finding is at hq", func() bool { return len(hq.found(model.LogEvent)) == 1 })
+	hq.until("the rule is at hq, since its events can overtake it", func() bool { return hq.has("/sites/berlin/rules/guesses") })
 	at := hq.found(model.LogEvent)[0]
 	if at.Message != "3 wrong passwords from 10.0.0.9" || at.Count != 3 || at.Severity != model.SeverityWarning {
 		t.Errorf("%+v", at)
