@@ -179,6 +179,12 @@ func TestReportCountsEachDeviceThatHasHadAPath(t *testing.T) {
 		n.move("berlin", meter+"2", meter, true)
 		n.same("the mark", n.get("berlin", meter+":earlier_device"), meter)
 		expect("after another has moved there", "m3=72 m=24 m=48")
+		n.hideFrom("partial", berlinAtHQ+meter)
+		n.same("for a viewer", n.column("viewer@hq", firstOfJanuary, "consumption"), "m3=72 m=24 m=48")
+		n.same("for a user from whom the path is hidden", n.column("partial@hq", firstOfJanuary, "consumption"), "m3=72")
+		_, text := restCall(n.T, n.at("hq"), "GET /report?timezone=UTC&"+firstOfJanuary, nil)
+		n.contains("the chart", text, `"categories":["`+berlinAtHQ+meter)
+
 		n.remove("berlin", meter)
 		expect("after both are gone", "m3=72 m=24 m=48")
 		n.move("berlin", meter+"3", meter, true)
