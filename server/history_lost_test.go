@@ -95,6 +95,7 @@ func TestHistoryThatIsPutBackIsNotLost(t *testing.T) {
 	t.Parallel()
 	n := makeNode(t, "site")
 	createFromText(t, n.Node, "/devices/old", "simulator", "points=1", "poll_interval=100ms")
+	waittest.Until(t, "there is history to put back", func() bool { return len(pastOf(t, n.Node, "/devices/old", "setpoint", time.Now(), 0).Points) > 0 })
 	file := filepath.Join(n.dir, "history.db")
 	restart := func(between func() error) (lost bool) {
 		t.Helper()
