@@ -163,7 +163,7 @@ func TestSSOMapsGroupsAndNeverTakesOverAUser(t *testing.T) {
 	if _, err := p.signIn(claimsOf("6", "guest", "Ops"), nil); err == nil || p.rolesOf("guest") != "no such user" {
 		t.Errorf("without a mapped group: %v", err)
 	}
-	if _, err := p.signIn(claimsOf("1", "alice"), nil); err == nil || p.nameOf(first) != "" || p.rolesOf("alice_example.org") != "" {
+	if _, err := p.signIn(claimsOf("1", "alice"), nil); err == nil || p.nameOf(first) != "" || p.textAt("/users/alice_example.org:roles") != "" {
 		t.Errorf("leaving all groups ends the sessions and takes the roles: %v", err)
 	}
 	if _, err := p.execute(p.admin(), setRequest("/users/eve", auth.SettingPassword, model.String("correct horse"))); model.KindOf(err) != model.KindInvalid {

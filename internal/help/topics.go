@@ -262,6 +262,8 @@ var topics = map[string]string{
 	"alert/device-alarm":            "reference/alerts#device-alarms",
 	"alert/device-down":             "reference/devices#device-states",
 	"alert/alerts-not-stored":       "reference/alerts#nodes-that-cannot-store-alerts",
+	"alert/sso-failing":             "reference/sign-in#when-someone-leaves",
+	"alert/token-paused":            "reference/sign-in#when-someone-leaves",
 	"alert/directory-failing":       "reference/ldap#when-the-directory-fails",
 	"alert/disk-full":               "reference/events#retention",
 	"alert/events-lost":             "reference/events#replication",

@@ -59,6 +59,9 @@ func showTokens(ctx context.Context, c *cli.Invocation, client *cli.Client) erro
 			if r, found := cli.ReadingOf(info, "expires"); found {
 				expires = cli.Until(r, now)
 			}
+			if tokenCell(info, "paused", nil, now) != "-" {
+				expires += " (paused)"
+			}
 			t.Add(info.GetPath(), path.Parent().Base(), expires, tokenCell(info, "used", cli.Since, now), tokenCell(info, "used_from", nil, now), tokenScope(info, now), info.GetLabel())
 		}
 	}

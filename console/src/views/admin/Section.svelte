@@ -34,7 +34,7 @@
     folder: '/users',
     noun: 'token',
     icon: 'key',
-    columns: ['expires', 'used', 'used_from', 'allow_tunnels', 'scope'],
+    columns: ['expires', 'used', 'used_from', 'paused', 'allow_tunnels', 'scope'],
     empty: 'Scripts and integrations sign in with a token instead of a password.',
   };
 

@@ -50,7 +50,7 @@ func (t *Tokens) LoginCaller(ctx context.Context, broker model.ContextID, name, 
 
 	caller, valid := t.Caller(ctx, token.hash, address)
 	if !valid {
-		return Caller{}, &EndedLogin{model.Errorf(model.KindUnauthenticated, "the login has expired, or its user is disabled"), token.hash}
+		return Caller{}, &EndedLogin{model.Errorf(model.KindUnauthenticated, "the login has expired or is paused, or its user is disabled"), token.hash}
 	}
 	return caller, nil
 }

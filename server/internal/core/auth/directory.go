@@ -10,6 +10,12 @@ import (
 	"banyan/server/internal/core/controller"
 )
 
+// ProvidersPath is the folder of directories and OpenID Connect providers.
+var ProvidersPath = model.MustPath("/system/sso")
+
+// SettingTOTPExempt lets the users of a directory sign in although the node requires TOTP.
+const SettingTOTPExempt = "totp_exempt"
+
 // refusalTime is the minimum time that directories take to refuse a login. It hides that they hash
 // a password only for a name that they know.
 const refusalTime = 500 * time.Millisecond
@@ -21,6 +27,8 @@ type Directories interface {
 	// Authenticate asks them whose name and password these are. It tries the password only on
 	// identities that admit allows.
 	Authenticate(ctx context.Context, name, password string, admit func(*Identity) bool) Verdict
+	// Reviews reports whether a provider of either kind is set to be asked about the users of an issuer.
+	Reviews(provider, issuer string) bool
 }
 
 // Verdict is the directories' result for a name and a password. Only Cause may reveal that a
@@ -119,6 +127,16 @@ func (a *attempt) cause(v *Verdict, isLocal bool) string {
 func (e *External) NeedsTOTP() bool {
 	system, there := e.env.Tree.Lookup(controller.SystemPath)
 	return there && system.SettingNamed(settingRequireTOTP).Bool()
+}
+
+// isExempt reports whether a provider's user may stay signed in although the node requires TOTP.
+func (e *External) isExempt(b binding) bool {
+	if b.Issuer != IssuerLDAP {
+		return true
+	}
+	path, _ := ProvidersPath.Child(b.Provider) // it was a context's name
+	directory, there := e.env.Tree.Lookup(path)
+	return there && directory.SettingNamed(SettingTOTPExempt).Bool()
 }
 
 // signInWithoutCode signs in a user of a directory. It refuses if the node requires TOTP and the

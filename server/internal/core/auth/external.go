@@ -20,6 +20,9 @@ import (
 
 const bindingSpace = "sso"
 
+// IssuerLDAP is the Issuer of the identities in a directory.
+const IssuerLDAP = "ldap"
+
 // Identity is a user whom an identity provider has authenticated.
 type Identity struct {
 	Provider        *tree.Context // as it was when its settings were read
@@ -29,6 +32,7 @@ type Identity struct {
 	Roles           []string      // empty means no access
 	Lifetime        time.Duration // of the session
 	TOTPExempt      bool          // lets a user of a directory sign in despite require_totp
+	RefreshToken    string        // with which the provider can be asked again; empty if it gave none
 }
 
 // binding ties a user to an identity. It is stored as a record under the user's ID, so changing
@@ -45,8 +49,9 @@ type External struct {
 	env         controller.Env
 	sessions    *sessions
 	directories Directories
+	members     members
 
-	mu sync.Mutex // one sign-in at a time finds or creates its user
+	mu sync.Mutex // one sign-in or review at a time changes users
 }
 
 // bindingOf returns the zero binding for a local user.
@@ -103,7 +108,7 @@ func (e *External) EndSessions(ctx context.Context, provider string) error {
 }
 
 // SignIn updates the roles of an identity's user and opens a session, creating the user if
-// necessary. If the identity has no roles, it removes the user's roles, ends their sessions and
+// necessary. If the identity has no roles, it removes the user's roles, disables the user and
 // returns an error.
 func (e *External) SignIn(ctx context.Context, id *Identity, address string) (token string, expires model.Time, err error) {
 	e.mu.Lock()
@@ -122,7 +127,7 @@ func (e *External) SignIn(ctx context.Context, id *Identity, address string) (to
 	switch {
 	case len(found) > 0:
 		p.user, p.name = found[0].ID, found[0].Path.Base()
-		err = e.update(ctx, &found[0], id, address)
+		err = e.update(ctx, &found[0], b, id, address)
 	case len(id.Roles) > 0:
 		p.user, p.name, err = e.create(ctx, b, id, address)
 	}
@@ -142,30 +147,59 @@ func (e *External) SignIn(ctx context.Context, id *Identity, address string) (to
 	return e.sessions.begin(ctx, p, address)
 }
 
-func rolesOf(id *Identity) []store.Setting {
-	return []store.Setting{{Name: SettingRoles, Value: model.String(strings.Join(id.Roles, ","))}}
+func rolesSetting(roles []string) []store.Setting {
+	return []store.Setting{{Name: SettingRoles, Value: model.String(strings.Join(roles, ","))}}
 }
 
-// commit commits changes to a user, audited as the provider's action. It fails if the provider's
-// settings have changed meanwhile.
-func (e *External) commit(ctx context.Context, id *Identity, op controller.Op, user model.Path, address string, changes ...store.Change) error {
-	row := store.Audit{
-		Who: audit.Text(id.Provider.Path.String()), From: audit.Text(address), Operation: op.String(), Path: user.String(),
-		What: audit.Text(fmt.Sprintf("roles=%s for subject %s", strings.Join(id.Roles, ","), id.Subject)), Outcome: audit.OutcomeDone,
+// providerRow is the audit row of something that a provider's answer has done to a user.
+func providerRow(provider *tree.Context, operation string, user model.Path, address, what string) store.Audit {
+	return store.Audit{
+		Who: audit.Text(provider.Path.String()), From: audit.Text(address), Operation: operation, Path: user.String(),
+		What: audit.Text(what), Outcome: audit.OutcomeDone,
 	}
+}
+
+// commit commits changes to a user, after which its records are as in m. It fails if the provider's
+// settings have changed meanwhile.
+func (e *External) commit(ctx context.Context, provider *tree.Context, user model.ContextID, m member, changes []store.Change) error {
 	_, err := e.env.Commits.Do(ctx, store.Commit{
-		Conditions: []store.Condition{{Target: controller.Target(id.Provider), Revision: id.Provider.Version}},
-		Changes:    append(audit.AuditChanges(row), changes...),
+		Conditions: []store.Condition{{Target: controller.Target(provider), Revision: provider.Version}},
+		Changes:    changes,
 	})
+	if err == nil {
+		e.members.put(user, m)
+	}
 	return err
 }
 
-func (e *External) update(ctx context.Context, user *tree.Context, id *Identity, address string) error {
-	roles := rolesOf(id)
-	if user.SettingNamed(SettingRoles).Text() == roles[0].Value.Text() {
-		return nil
+// signedIn returns a user's records after a sign-in. An earlier refresh token stays if there is no new one.
+func (e *External) signedIn(user model.ContextID, b binding, id *Identity) member {
+	m, _ := e.members.get(user)
+	m.binding = b
+	m.Confirmed = e.env.Reached()
+	m.Roles = id.Roles
+	m.refused = ""
+	m.signIns++
+	if id.RefreshToken != "" {
+		m.Refresh = e.sessions.factors.sealer.Seal([]byte(id.RefreshToken), user, standingSpace)
+		m.Doubted = false
 	}
-	return e.commit(ctx, id, controller.OpSet, user.Path, address, store.Set{Target: controller.Target(user), Settings: roles})
+	return m
+}
+
+func (e *External) update(ctx context.Context, user *tree.Context, b binding, id *Identity, address string) error {
+	reason := ""
+	if len(id.Roles) == 0 {
+		reason = ReasonNoRole
+	}
+	changes, err := e.userChanges(ctx, id.Provider, user, id.Roles, reason, address)
+	if err != nil {
+		return err
+	}
+
+	m := e.signedIn(user.ID, b, id)
+	changes = append(changes, m.record(user.ID), store.DeleteRecord{Space: refusedSpace, Key: user.ID.String()})
+	return e.commit(ctx, id.Provider, user.ID, m, changes)
 }
 
 func (e *External) create(ctx context.Context, b binding, id *Identity, address string) (model.ContextID, string, error) {
@@ -177,10 +211,12 @@ func (e *External) create(ctx context.Context, b binding, id *Identity, address 
 		user := e.env.Commits.NewID()
 		schema := e.env.Kinds[controller.KindUser].Schema
 		record, _ := json.Marshal(b) // plain fields
-		return user, name, e.commit(ctx, id, controller.OpCreate, path, address,
+		m := e.signedIn(user, b, id)
+		row := providerRow(id.Provider, controller.OpCreate.String(), path, address, fmt.Sprintf("roles=%s for subject %s", strings.Join(id.Roles, ","), id.Subject))
+		return user, name, e.commit(ctx, id.Provider, user, m, append(audit.AuditChanges(row),
 			store.PutSchema{Schema: schema},
-			store.Create{ID: user, Path: path, Label: id.Label, Schema: schema.Hash, Settings: rolesOf(id)},
-			store.PutRecord{Space: bindingSpace, Key: user.String(), Value: record})
+			store.Create{ID: user, Path: path, Label: id.Label, Schema: schema.Hash, Settings: rolesSetting(id.Roles)},
+			store.PutRecord{Space: bindingSpace, Key: user.String(), Value: record}, m.record(user)))
 	}
 	return model.ContextID{}, "", &model.Error{Kind: model.KindExists, Detail: "no user name is free for you", Remedy: "ask an administrator"}
 }

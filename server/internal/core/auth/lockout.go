@@ -37,6 +37,14 @@ type lockout struct {
 // tries holds the times of recent attempts, by name or source.
 type tries map[string][]time.Time
 
+// prepare makes the counts at their first use. l.mu must be held.
+func (l *lockout) prepare() {
+	if l.names == nil {
+		l.names, l.sources = tries{}, tries{}
+		l.outageNames, l.outageSources = tries{}, tries{}
+	}
+}
+
 // Begin counts an attempt, or refuses it. The error is the same whether or not the user exists, and
 // whether the name or the source is locked.
 func (l *lockout) Begin(name, source string) error {
@@ -45,10 +53,7 @@ func (l *lockout) Begin(name, source string) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := l.now()
-	if l.names == nil {
-		l.names, l.sources = tries{}, tries{}
-		l.outageNames, l.outageSources = tries{}, tries{}
-	}
+	l.prepare()
 	if until := l.sources.locked(source, now, MostTriesOfSource); !until.IsZero() {
 		return locked(until.Sub(now))
 	}

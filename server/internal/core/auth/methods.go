@@ -32,6 +32,7 @@ var resetTOTPFunction = model.Function{
 
 var methodColumns = []model.Column{
 	{Name: "user", Type: model.TypeString}, {Name: "method", Type: model.TypeString}, {Name: "detail", Type: model.TypeString},
+	{Name: "status", Type: model.TypeString},
 }
 
 func (a *Auth) listMethods(ctx context.Context, by access.Principal, _ controller.Arguments) ([]model.Argument, error) {
@@ -49,6 +50,11 @@ func (a *Auth) listMethods(ctx context.Context, by access.Principal, _ controlle
 		if err != nil {
 			return nil, err
 		}
+		status, err := a.External.statusOf(ctx, user.ID)
+		if err != nil {
+			return nil, err
+		}
+
 		method, detail := "password", ""
 		switch f, err := a.Sessions.factors.load(ctx, user.ID); {
 		case b.Provider != "":
@@ -61,7 +67,7 @@ func (a *Auth) listMethods(ctx context.Context, by access.Principal, _ controlle
 		case !slices.Contains(secrets[user.ID], SettingPassword):
 			method = "tokens only"
 		}
-		table.Rows = append(table.Rows, []model.Value{model.String(user.Path.Base()), model.String(method), model.String(detail)})
+		table.Rows = append(table.Rows, []model.Value{model.String(user.Path.Base()), model.String(method), model.String(detail), model.String(status)})
 	}
 	slices.SortFunc(table.Rows, func(a, b []model.Value) int { return strings.Compare(a[0].Text(), b[0].Text()) })
 	return []model.Argument{{Name: "users", Value: model.TableValue(table)}}, nil
@@ -113,7 +119,7 @@ func (a *Auth) dropOrphans(ctx context.Context) error {
 	}
 	var orphans []store.Change
 	var err error
-	for _, space := range []string{totpSpace, bindingSpace} {
+	for _, space := range []string{totpSpace, bindingSpace, standingSpace, disabledSpace, refusedSpace} {
 		if err == nil {
 			err = env.Store.Records(ctx, space, "", func(key string, _ []byte) error {
 				if !users[key] {
@@ -123,13 +129,21 @@ func (a *Auth) dropOrphans(ctx context.Context) error {
 			})
 		}
 	}
-	for some := range slices.Chunk(orphans, sessionsInCommit) {
-		if err == nil {
-			_, err = env.Commits.Do(ctx, store.Commit{Changes: some})
-		}
+	if err == nil {
+		err = commitInParts(ctx, env.Commits, orphans)
 	}
 	if err != nil && ctx.Err() == nil { // a full disk must not keep the node from starting
 		env.Log.Warn("sign-in records of removed users were not deleted", "error", err)
+	}
+	return nil
+}
+
+// commitInParts commits any number of changes that do not depend on each other.
+func commitInParts(ctx context.Context, commits *controller.Commits, changes []store.Change) error {
+	for some := range slices.Chunk(changes, sessionsInCommit) {
+		if _, err := commits.Do(ctx, store.Commit{Changes: some}); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -23,6 +23,8 @@ type Auth struct {
 	Senders  *senders.Tracker
 	// Displays returns the caller for a display's credential. It is set before the node serves.
 	Displays func(hash TokenHash, address string) (Caller, bool)
+
+	storedLockout []byte // the counts that were last stored
 }
 
 // Config holds the dependencies of Auth.
@@ -56,6 +58,7 @@ func New(cfg Config) *Auth {
 	a.Account = &Account{sessions: a.Sessions, commits: cfg.Commits}
 	a.Sessions.factors = &factors{env: cfg.Env, sealer: cfg.Sealer}
 	a.External = &External{env: cfg.Env, sessions: a.Sessions}
+	a.Tokens.external = a.External
 	return a
 }
 
@@ -76,13 +79,19 @@ func (a *Auth) Module() controller.Module {
 		Observe:  a.observe,
 		Services: []controller.Service{a.Account.service(), (&totpService{a.Sessions, a.External}).service()},
 		Start:    a.start,
-		Tasks:    []controller.Task{{Name: "tokens", Run: a.Tokens.Run}, {Name: "sessions", Run: a.Sessions.run}},
+		Tasks:    []controller.Task{{Name: "tokens", Run: a.Tokens.Run}, {Name: "sessions", Run: a.Sessions.run}, {Name: "lockout", Run: a.storeLockout}},
 	}
 }
 
 func (a *Auth) start(ctx context.Context) error {
 	env := &a.External.env
 	if err := a.Sessions.load(ctx, env.Commits, env.Cluster != nil); err != nil {
+		return err
+	}
+	if err := a.External.loadMembers(ctx); err != nil {
+		return err
+	}
+	if err := a.loadLockout(ctx); err != nil {
 		return err
 	}
 	a.applyPending(ctx)

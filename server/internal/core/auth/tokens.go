@@ -46,6 +46,7 @@ type Tokens struct {
 	wake    chan struct{} // a token was used for the first time
 
 	passwords *passwords
+	external  *External
 	releases  *releases.Node
 	creating  sync.Mutex // held while a device login is added
 
@@ -243,7 +244,8 @@ func (t *Tokens) Caller(ctx context.Context, hash TokenHash, address string) (Ca
 	if found == nil || t.Expired(found.Expires) {
 		return Caller{}, false
 	}
-	if _, enabled := EnabledUser(t.tree, found.User); !enabled {
+	user, enabled := EnabledUser(t.tree, found.User)
+	if !enabled || t.external.paused(user.ID) != "" {
 		return Caller{}, false
 	}
 	if address != "" && !t.use(ctx, found, address) {

@@ -46,6 +46,8 @@ func (t *Tokens) HolderOf(ctx context.Context, hash TokenHash, address string) (
 	case !enabled:
 		h.Cause = "the user of its token is disabled"
 		h.Hint = "Enable the user, or give the sender a token of another user."
+	case t.Paused(found) != "":
+		h.Cause, h.Hint = "its token is paused", hintPaused
 	case !within(found.from, address):
 		host, _, _ := net.SplitHostPort(address)
 		h.Cause = "its token may not be used from " + host

@@ -33,6 +33,7 @@ func (t *Tokens) Run(ctx context.Context) error {
 			return nil
 		}
 		t.Tell(ctx)
+		t.publishPauses(ctx)
 	}
 }
 

@@ -2,6 +2,7 @@ package auth
 
 import (
 	"context"
+	"errors"
 
 	"banyan/access"
 	"banyan/model"
@@ -16,6 +17,11 @@ var SignInSettings = []model.Setting{model.Option(settingRequireTOTP, model.Safe
 // untilEnrolled is the scope of a session that must set up TOTP. Clients recognise it in Who.
 var untilEnrolled = (*access.Scope)(nil).Within("TOTP is required", []access.Rule{{Pattern: model.MustPattern("/**"), Right: model.RightNone}})
 
+var errSignedOut = &model.Error{
+	Kind: model.KindUnauthenticated, Detail: "this node now requires two-factor authentication, which users of a directory do not have",
+	Remedy: "ask an administrator to set totp_exempt of the directory",
+}
+
 // RequireTOTP applies require_totp to a request. A session that lacks TOTP reaches only what needs no
 // right, such as setting it up and signing out. Streams of other sessions end once they lack it.
 func (a *Auth) RequireTOTP(ctx context.Context, caller *Caller, requirement access.Requirement) error {
@@ -25,6 +31,9 @@ func (a *Auth) RequireTOTP(ctx context.Context, caller *Caller, requirement acce
 	}
 	lacks, err := a.lacksTOTP(ctx, session)
 	switch {
+	case errors.Is(err, errSignedOut) && requirement.Who == access.Public:
+		*caller = Caller{From: caller.Address, Address: caller.Address}
+		return nil
 	case err != nil:
 		return err
 	case !lacks:
@@ -55,8 +64,13 @@ func (a *Auth) lacksTOTP(ctx context.Context, session *Session) (bool, error) {
 		return true, err
 	}
 	if !enrolled {
-		if b, err := a.External.bindingOf(ctx, session.User); err != nil || b.Provider == "" {
+		b, err := a.External.bindingOf(ctx, session.User)
+		if err != nil || b.Provider == "" {
 			return true, err
+		}
+		if !a.External.isExempt(b) { // the user cannot set it up
+			a.Sessions.EndWhere(func(open *Session) bool { return open == session })
+			return true, errSignedOut
 		}
 	}
 	session.compliantAt.Store(generation)

@@ -8,6 +8,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/auth/contact"
 	"banyan/server/internal/core/controller"
+	"banyan/store"
 	"banyan/tree"
 )
 
@@ -62,6 +63,9 @@ func (u *users) Check(ctx context.Context, p *controller.Proposal) error {
 	}
 	if err := checkTunnelUser(p); err != nil {
 		return err
+	}
+	if _, decided := given[SettingEnabled]; decided && p.At != nil { // so the user's provider no longer enables them
+		p.Also = append(p.Also, store.DeleteRecord{Space: disabledSpace, Key: p.At.ID.String()})
 	}
 	return u.prepareCredentials(ctx, p, name)
 }

@@ -10,6 +10,7 @@ var oidcForm = model.Form{
 	{Setting: "groups", Basic: true},
 	{Setting: "session_lifetime", Min: "1m", Max: "168h"},
 	{Setting: "ca", Syntax: model.SyntaxLines},
+	{Setting: settingOffline, Choices: offlineChoices},
 }
 
 var ldapForm = model.Form{

@@ -92,7 +92,7 @@ func (l *login) tryDirectory(ctx context.Context, provider *tree.Context, timeou
 // get here, so any other difference would reveal that the user exists.
 func (l *login) verify(d *directory, user *entry) error {
 	id := &auth.Identity{
-		Provider: d.provider, Issuer: kindLDAP, Subject: user.subject, Name: user.name, LatinName: latinName(user), Label: user.label,
+		Provider: d.provider, Issuer: auth.IssuerLDAP, Subject: user.subject, Name: user.name, LatinName: latinName(user), Label: user.label,
 		Lifetime: d.provider.SettingNamed(settingLifetime).Duration(), TOTPExempt: d.provider.SettingNamed(settingTOTPExempt).Bool(),
 	}
 	if !l.admit(id) {
@@ -130,6 +130,9 @@ func (l *login) bind(d *directory, dn, password string) (cause string, err error
 		d.beginStep(d.provider.SettingNamed(settingBindTimeout).Duration())
 	}
 	cause, err = d.bind(dn, password)
+	if err == nil && cause != "" {
+		err = errors.New("the directory accepts it only for a change of password")
+	}
 	if l.hurried {
 		l.lookupTime -= time.Since(began)
 	}

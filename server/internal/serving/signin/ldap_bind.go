@@ -37,14 +37,12 @@ var policyCauses = map[int8]string{
 var errReaderRefused = errors.New("the directory refuses bind_dn and bind_password")
 
 // bind tries a password. With an error it returns the cause, which is empty for a wrong password.
+// A cause without an error means that the password is right, but must be changed before it is used.
 func (d *directory) bind(dn, password string) (cause string, err error) {
 	result, err := d.conn.SimpleBind(&ldap.SimpleBindRequest{
 		Username: dn, Password: password, Controls: []ldap.Control{ldap.NewControlBeheraPasswordPolicy()},
 	})
-	switch {
-	case err == nil:
-		return "", nil
-	case result == nil:
+	if result == nil {
 		return causeBroken, err
 	}
 
@@ -52,6 +50,13 @@ func (d *directory) bind(dn, password string) (cause string, err error) {
 	if sent && policyCauses[policy.Error] != "" {
 		return policyCauses[policy.Error], err
 	}
+	if ldap.FindControl(result.Controls, ldap.ControlTypeVChuPasswordMustChange) != nil {
+		return causeMustChange, err
+	}
+	if err == nil {
+		return "", nil
+	}
+
 	const wrongPassword = "52e" // Active Directory's code for invalid credentials
 	if code := windowsCode.FindStringSubmatch(err.Error()); code != nil && code[1] != wrongPassword {
 		return cmp.Or(windowsCauses[code[1]], causeRefused), err

@@ -40,7 +40,7 @@ func (d *directory) check() (unreadable []string, err error) {
 	}
 
 	d.beginStep(providerTimeout)
-	for _, group := range d.mappedGroups() {
+	for _, group := range mappedGroups(d.provider) {
 		there, err := d.matches(group, anyEntry)
 		if err != nil {
 			return nil, err
@@ -83,7 +83,7 @@ func (s *SSO) testDirectory(ctx context.Context, provider *tree.Context, name st
 		return nil, err
 	}
 
-	if len(d.mappedGroups()) == 0 {
+	if len(mappedGroups(d.provider)) == 0 {
 		warnings = append(warnings, "groups is empty, so nobody gets a role")
 	}
 	if s.cfg.Auth.External.NeedsTOTP() && !provider.SettingNamed(settingTOTPExempt).Bool() {

@@ -7,6 +7,7 @@ import (
 
 	"banyan/internal/invalid"
 	"banyan/model"
+	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 
 	"github.com/go-ldap/ldap/v3"
@@ -21,7 +22,7 @@ const (
 	settingBindPassword = "bind_password"
 	settingUserFilter   = "user_filter"
 	settingGroupFilter  = "group_filter"
-	settingTOTPExempt   = "totp_exempt"
+	settingTOTPExempt   = auth.SettingTOTPExempt
 	settingBindTimeout  = "bind_timeout"
 	settingAllUIDs      = "all_uids"
 

@@ -4,18 +4,16 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"banyan/model"
-	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"
 )
 
 const (
 	checkEvery  = time.Minute
-	reviewEvery = 10 * time.Minute // of the users who are signed in
+	reviewEvery = 10 * time.Minute // of all users of a provider
 	// retryReaderAfter keeps the checks from locking an account whose password has changed.
 	retryReaderAfter = 15 * time.Minute
 	monitorTick      = 5 * time.Second
@@ -27,6 +25,8 @@ const (
 	problemReader  = "bind_dn and bind_password are refused"
 	problemSearch  = "users or groups cannot be searched"
 	problemGroup   = "a mapped group cannot be read"
+	problemNobody  = "it suddenly knows none of its users"
+	problemRefresh = "it cannot be asked about its users"
 )
 
 // schedule says when a directory is next checked, and when its users are next reviewed. Both are
@@ -54,7 +54,7 @@ func (s *SSO) observe(changed []tree.Context, _ []tree.Tombstone) {
 	}
 }
 
-// monitor publishes the problems of directories, and signs out those who have left, until ctx ends.
+// monitor publishes the problems of directories, and reviews their users, until ctx ends.
 func (s *SSO) monitor(ctx context.Context) error {
 	schedules := map[model.ContextID]schedule{}
 	for {
@@ -119,62 +119,12 @@ func (s *SSO) checkDirectory(ctx context.Context, provider *tree.Context, review
 		err = s.reviewUsers(ctx, d, unreadable)
 	}
 	switch {
+	case errors.Is(err, errKnowsNobody):
+		return problemNobody, err
 	case err != nil:
 		return problemSearch, err
 	case len(unreadable) > 0:
 		return problemGroup, cannotRead(unreadable[0])
-	}
-	return "", nil
-}
-
-// reviewUsers ends the sessions of those whom a sign-in would now refuse, or give fewer roles.
-func (s *SSO) reviewUsers(ctx context.Context, d *directory, unreadable []string) (failure error) {
-	users, err := s.cfg.Auth.External.SignedInThrough(ctx, d.provider)
-	if err != nil {
-		return err
-	}
-	for i := range users {
-		d.beginStep(providerTimeout)
-		reason, err := s.reasonToSignOut(d, &users[i], unreadable)
-		if err != nil {
-			failure = err
-		}
-		if reason == "" {
-			continue
-		}
-
-		err = s.cfg.Auth.External.SignOut(ctx, d.provider, &users[i], reason)
-		if err != nil {
-			s.log.Error("the end of a user's sessions was not recorded", "user", users[i].Name, "error", err)
-		}
-	}
-	return failure
-}
-
-// reasonToSignOut returns "" unless the directory has given a definite answer against a user.
-func (s *SSO) reasonToSignOut(d *directory, who *auth.SignedIn, unreadable []string) (string, error) {
-	user, err := d.findSubject(who.Subject, who.Name)
-	switch {
-	case isAbsent(err):
-		return "the user has left the directory", nil
-	case err != nil:
-		return "", err
-	}
-	if cause := user.disabledCause(s.cfg.Reached()); cause != "" {
-		return cause, nil
-	}
-
-	groups, err := d.groupsOf(user)
-	if err != nil {
-		return "", err
-	}
-	remaining := rolesFor(s.cfg.Tree, d.provider, append(groups, unreadable...))
-	mapped := rolesFor(s.cfg.Tree, d.provider, d.mappedGroups())
-	for _, role := range who.Roles {
-		role = strings.TrimSpace(role)
-		if slices.Contains(mapped, role) && !slices.Contains(remaining, role) {
-			return "the user has left the groups of the role " + role, nil
-		}
 	}
 	return "", nil
 }

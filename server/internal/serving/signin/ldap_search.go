@@ -207,18 +207,10 @@ func (d *directory) matches(dn, filter string) (bool, error) {
 	return len(found) > 0, err
 }
 
-func (d *directory) mappedGroups() (groups []string) {
-	mappings, _ := mappingsOf(d.provider.SettingNamed(settingGroups)) // checked when it was set
-	for _, m := range mappings {
-		groups = append(groups, m.group)
-	}
-	return groups
-}
-
 // groupsOf asks each mapped group whether a user is in it. A list of all the user's groups could be
 // cut by the server's size limit.
 func (d *directory) groupsOf(user *entry) (groups []string, err error) {
-	for _, group := range d.mappedGroups() {
+	for _, group := range mappedGroups(d.provider) {
 		member, err := d.matches(group, d.memberFilter(user))
 		refusesRule := ldap.IsErrorWithCode(err, ldap.LDAPResultUnavailableCriticalExtension)
 		if refusesRule && d.groupFilter == defaultGroupFilter {

@@ -13,7 +13,10 @@ type claims map[string]any
 
 // person has the claims of the ID token, and those of UserInfo if it was read. They are not merged,
 // so that the email_verified of one never vouches for the address in the other.
-type person struct{ token, userInfo claims }
+type person struct {
+	token, userInfo claims
+	refreshToken    string
+}
 
 // source returns the claims from which to take the one with this name.
 func (p *person) source(name string) claims {

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"banyan/internal/net/httpclient"
@@ -36,6 +37,10 @@ type client struct {
 	http     *http.Client
 	provider *oidc.Provider
 	oauth    oauth2.Config
+	scopes   []string // that the provider supports
+
+	mu     sync.Mutex      // guards online
+	online map[string]bool // the sources whose sign-in with offline access was refused
 }
 
 // clientOf returns the cached client of a provider, or a new one. Nothing is fetched before the first
@@ -60,7 +65,7 @@ func (s *SSO) discover(ctx context.Context, provider *tree.Context) (*client, er
 	if err != nil {
 		return nil, err
 	}
-	c := &client{id: provider.ID, revision: provider.Version, expires: s.cfg.Now().Add(rediscoverAfter)}
+	c := &client{id: provider.ID, revision: provider.Version, expires: s.cfg.Now().Add(rediscoverAfter), online: map[string]bool{}}
 	if c.http, err = httpClient(text(settingCA)); err != nil {
 		return nil, err
 	}
@@ -82,10 +87,12 @@ func (s *SSO) discover(ctx context.Context, provider *tree.Context) (*client, er
 	}
 	var supported struct {
 		Methods []string `json:"token_endpoint_auth_methods_supported"`
+		Scopes  []string `json:"scopes_supported"`
 	}
 	if err := c.provider.Claims(&supported); err != nil {
 		return nil, err
 	}
+	c.scopes = supported.Scopes
 	// The library's own detection would send a code twice, and report only the second failure.
 	c.oauth.Endpoint.AuthStyle = oauth2.AuthStyleInHeader
 	if secret.Text() == "" || len(supported.Methods) > 0 && !slices.Contains(supported.Methods, "client_secret_basic") {
@@ -127,37 +134,58 @@ func (c *client) redeem(ctx context.Context, code string, f *flow, now func() ti
 	if err != nil {
 		return nil, fmt.Errorf("exchanging the code: %w", err)
 	}
+	id, all, err := c.verify(ctx, tokens, now)
+	if err != nil {
+		return nil, err
+	}
+	if id.Nonce != f.Nonce {
+		return nil, errors.New("the ID token has the nonce of another sign-in")
+	}
+
+	user := &person{token: all, refreshToken: tokens.RefreshToken}
+	if all.isComplete(groupsClaim) && all.find(nameClaim) != nil {
+		return user, nil
+	}
+	user.userInfo, err = c.userInfo(ctx, tokens, id.Subject)
+	onlyNameMissing := all.isComplete(groupsClaim) && !errors.Is(err, errOtherSubject) // and the name has fallbacks
+	if err != nil && !onlyNameMissing {
+		return nil, fmt.Errorf("reading UserInfo for the claim %s: %w", groupsClaim, err)
+	}
+	return user, nil
+}
+
+// verify returns the ID token that came with an access token, and its claims.
+func (c *client) verify(ctx context.Context, tokens *oauth2.Token, now func() time.Time) (id *oidc.IDToken, all claims, err error) {
 	raw, _ := tokens.Extra("id_token").(string)
-	id, err := c.provider.Verifier(&oidc.Config{ClientID: c.oauth.ClientID, Now: now}).Verify(ctx, raw)
-	var all claims
+	id, err = c.provider.Verifier(&oidc.Config{ClientID: c.oauth.ClientID, Now: now}).Verify(ctx, raw)
 	if err == nil {
 		err = id.Claims(&all)
 	}
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("verifying the ID token: %w", err)
-	case id.Nonce != f.Nonce:
-		return nil, errors.New("the ID token has the nonce of another sign-in")
+		return nil, nil, fmt.Errorf("verifying the ID token: %w", err)
 	case cmp.Or(all.text("azp"), c.oauth.ClientID) != c.oauth.ClientID:
-		return nil, errors.New("the ID token was issued to another client")
+		return nil, nil, errors.New("the ID token was issued to another client")
 	case id.Subject == "" || len(id.Subject) > 255 || all.text("sub") != id.Subject:
-		return nil, errors.New("the ID token has no subject of 1 to 255 bytes")
-	case c.provider.UserInfoEndpoint() == "" || all.isComplete(groupsClaim) && all.find(nameClaim) != nil:
-		return &person{token: all}, nil
+		return nil, nil, errors.New("the ID token has no subject of 1 to 255 bytes")
 	}
+	return id, all, nil
+}
 
-	var more claims
+var errOtherSubject = errors.New("the answer is about another subject")
+
+// userInfo returns the claims of the UserInfo endpoint, or none if the provider has no such endpoint.
+func (c *client) userInfo(ctx context.Context, tokens *oauth2.Token, subject string) (more claims, err error) {
+	if c.provider.UserInfoEndpoint() == "" {
+		return nil, nil
+	}
 	info, err := c.provider.UserInfo(ctx, oauth2.StaticTokenSource(tokens))
-	if err == nil {
-		err = info.Claims(&more)
+	if err != nil {
+		return nil, err
 	}
-	switch {
-	case err != nil && all.isComplete(groupsClaim): // only the name is missing, and it has fallbacks
-		return &person{token: all}, nil
-	case err != nil:
-		return nil, fmt.Errorf("reading UserInfo for the claim %s: %w", groupsClaim, err)
-	case info.Subject != id.Subject:
-		return nil, errors.New("UserInfo is about another subject")
+	if info.Subject != subject {
+		return nil, errOtherSubject
 	}
-	return &person{token: all, userInfo: more}, nil
+	err = info.Claims(&more)
+	return more, err
 }

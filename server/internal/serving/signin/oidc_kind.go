@@ -19,7 +19,7 @@ import (
 )
 
 // folder is below /system, where nothing can be changed over a link.
-var folder = model.MustPath("/system/sso")
+var folder = auth.ProvidersPath
 
 const (
 	kindOIDC = "oidc"
@@ -35,6 +35,7 @@ const (
 	settingLifetime    = "session_lifetime"
 	settingCA          = "ca"
 	settingEnabled     = "enabled"
+	settingOffline     = "offline_access"
 )
 
 var groupColumns = []model.Column{{Name: "group", Type: model.TypeString}, {Name: "role", Type: model.TypeString}}
@@ -66,7 +67,10 @@ var schema = model.Schema{
 		lifetimeSetting,
 		setting(settingCA, model.Plain, model.String(""), "PEM certificates to trust for the provider. If empty, the system's are used."),
 		enabledSetting,
+		setting(settingOffline, model.Safeguard, model.String(offlineConsent),
+			"How the node asks for a refresh token, with which it notices who has left: consent, silent (without a consent prompt) or none."),
 	},
+	Variables: []model.Variable{{Name: variableProblem, Type: model.TypeString, Description: "Why the provider cannot be asked about its users; otherwise empty."}},
 	Functions: []model.Function{{
 		Name: "test", Right: model.RightAdminister, Local: true, Idempotent: true,
 		Description: "Fetches the provider's configuration, or says why that fails.",
@@ -76,7 +80,7 @@ var schema = model.Schema{
 
 // Settings that both kinds of provider have.
 var (
-	lifetimeSetting = setting(settingLifetime, model.Plain, model.Duration(12*time.Hour), "How long a session lasts, 1m to 168h. Groups are read again at the next sign-in.")
+	lifetimeSetting = setting(settingLifetime, model.Plain, model.Duration(12*time.Hour), "How long a session lasts, 1m to 168h.")
 	enabledSetting  = setting(settingEnabled, model.Plain, model.Bool(true), "False refuses sign-ins and ends the sessions of the provider's users.")
 )
 
@@ -136,6 +140,9 @@ func checkOIDC(p *controller.Proposal) error {
 		if !isBare || !isSecureURL(u) {
 			return invalid.Setting(name, "", "expected an https:// URL without a query or fragment; http:// is for loopback addresses only")
 		}
+	}
+	if !slices.Contains(offlineChoices, p.After(settingOffline).Text()) {
+		return invalid.Setting(settingOffline, "", "expected consent, silent or none")
 	}
 	if strings.Contains(p.After(settingIssuer).Text(), "/.well-known/") {
 		return invalid.Setting(settingIssuer, "", "leave out /.well-known/openid-configuration")

@@ -18,6 +18,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -80,7 +81,7 @@ func (s *SSO) Module() controller.Module {
 		Name:    "sso",
 		Kinds:   []controller.Declaration{{Schema: schema, Kind: kind}, {Schema: ldapSchema, Kind: kind}},
 		Observe: s.observe,
-		Tasks:   []controller.Task{{Name: "directories", Run: s.monitor}},
+		Tasks:   []controller.Task{{Name: "directories", Run: s.monitor}, {Name: "providers", Run: s.monitorProviders}},
 		Services: []controller.Service{{
 			Name: apiv1connect.SsoServiceName,
 			Methods: access.Methods{
@@ -99,6 +100,7 @@ type flow struct {
 	State, Nonce, Verifier string
 	Issuer                 string
 	Expires                time.Time
+	Offline                bool // a refresh token was asked for
 }
 
 func (s *SSO) enabled(kind string) (providers []tree.Context) {
@@ -148,9 +150,13 @@ func (s *SSO) BeginSso(ctx context.Context, q *apiv1.BeginSsoRequest) (*apiv1.Be
 	if q.GetTerminal() {
 		f.State = terminalPrefix + f.State
 	}
+	offline := c.offlineOptions(provider, auth.CallerOf(ctx).Address)
+	f.Offline = len(offline) > 0
+	options := slices.Concat(offline, []oauth2.AuthCodeOption{oidc.Nonce(f.Nonce), oauth2.S256ChallengeOption(f.Verifier)})
+
 	plain, _ := json.Marshal(f) // plain fields
 	return &apiv1.BeginSsoResponse{
-		Url:  c.oauth.AuthCodeURL(f.State, oidc.Nonce(f.Nonce), oauth2.S256ChallengeOption(f.Verifier)),
+		Url:  c.oauth.AuthCodeURL(f.State, options...),
 		Flow: q.GetProvider() + "/" + base64.RawURLEncoding.EncodeToString(s.cfg.Sealer.Seal(plain, provider.ID, flowPurpose)),
 	}, nil
 }
@@ -164,11 +170,13 @@ func (s *SSO) FinishSso(ctx context.Context, q *apiv1.FinishSsoRequest) (*apiv1.
 	}
 	f, code, err := s.match(provider, sealed, q.GetResponse())
 	if err != nil {
+		s.noteRefusal(ctx, provider, f, err)
 		s.auditRefusal(ctx, provider, "", err)
 		return nil, &model.Error{Kind: model.KindUnauthenticated, Detail: err.Error(), Remedy: "sign in again"}
 	}
 	id, grounds, err := s.identify(ctx, provider, f, code)
 	if err != nil {
+		s.noteRefusal(ctx, provider, f, err)
 		s.auditRefusal(ctx, provider, "", err)
 		return nil, publicError(model.KindUnauthenticated, "the identity provider did not confirm the sign-in")
 	}
@@ -196,7 +204,7 @@ func (s *SSO) match(provider *tree.Context, encoded, query string) (*flow, strin
 	case response.Has("iss") && response.Get("iss") != f.Issuer: // RFC 9207
 		return nil, "", errors.New("the response comes from another identity provider")
 	case response.Has("error") || response.Get("code") == "":
-		return nil, "", fmt.Errorf("the identity provider refused: %.200s", cmp.Or(response.Get("error_description"), response.Get("error"), "no code"))
+		return f, "", fmt.Errorf("%w: %.200s", errProviderRefused, cmp.Or(response.Get("error_description"), response.Get("error"), "no code"))
 	}
 	return f, response.Get("code"), nil
 }
@@ -222,8 +230,11 @@ func (s *SSO) identify(ctx context.Context, provider *tree.Context, f *flow, cod
 	groups, grounds := user.source(groupsClaim).groups(groupsClaim)
 	subject := user.token.text("sub")
 	name := cmp.Or(user.source(nameClaim).userName(nameClaim), user.source("email").userName("email"), subject)
+	if !f.Offline { // any other refresh token ends with the user's session at the provider
+		user.refreshToken = ""
+	}
 	return &auth.Identity{
-		Provider: provider, Issuer: f.Issuer, Subject: subject, Name: name, Label: labelOf(user.source("name").text("name")),
+		RefreshToken: user.refreshToken, Provider: provider, Issuer: f.Issuer, Subject: subject, Name: name, Label: labelOf(user.source("name").text("name")),
 		Roles: rolesFor(s.cfg.Tree, provider, groups), Lifetime: provider.SettingNamed(settingLifetime).Duration(),
 	}, grounds, nil
 }

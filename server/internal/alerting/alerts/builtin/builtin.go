@@ -215,6 +215,14 @@ var Definitions = map[string]map[string]model.Value{
 		"severity": model.String("error"), "message": model.String("the directory {path} does not work: {value}"),
 		"delay": model.Duration(90 * time.Second), "close_after": model.Duration(0), // it outlasts one failed check
 	},
+	"sso-failing": {
+		"watch": model.String("/system/sso/*:problem"), "when": model.String(`kind == "oidc" && value != ""`),
+		"message": model.String("the identity provider {path} does not work: {value}"), "delay": model.Duration(15 * time.Minute), "close_after": model.Duration(0),
+	},
+	"token-paused": {
+		"watch": model.String("/users/*/tokens/*:problem"), "when": model.String(`value != ""`),
+		"message": model.String("the token {label} {value}"), "close_after": model.Duration(0),
+	},
 	"pagerduty-failing": {
 		"watch": model.String("/**:api_problem"), "when": model.String(`kind == "webhook" && value != ""`),
 		"message": model.String("{path} gets no acknowledgements from PagerDuty: {value}"), "delay": model.Duration(5 * time.Minute), "close_after": model.Duration(0),

@@ -37,6 +37,8 @@ var RaisedWhen = map[string]string{
 	"definition-failing":  "A definition below `/alerts` or a [model](models.md) below `/models` cannot be evaluated.",
 	"channel-failing":     "A [channel or heartbeat](notifications.md) cannot deliver.",
 	"desk-failing":        "A [service desk](service-desks.md#when-it-fails) cannot create or update a ticket.",
+	"sso-failing":         "An OpenID Connect provider [cannot be asked about its users](sign-in.md#when-someone-leaves).",
+	"token-paused":        "A token that is in use [is paused](sign-in.md#when-someone-leaves), or will be within a week.",
 	"directory-failing":   "An LDAP directory [fails its check](ldap.md#when-the-directory-fails).",
 	"pagerduty-failing":   "[Acknowledgements](service-desks.md#acknowledging-in-pagerduty) do not come back from PagerDuty.",
 	"route-failing":       "A route names a channel that is gone, has only disabled ones, or can match no alert.",
