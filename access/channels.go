@@ -174,6 +174,6 @@ func (d *Decider) ForChannel(who Principal, path model.Path, kind string) (*Deci
 
 	narrowed := *d
 	narrowed.grants = map[string]*Grant{who.Link: &grant}
-	narrowed.authors = map[AuthorKey]*Restriction{{who.Link, who.Author}: &restriction}
+	narrowed.authors = map[AuthorKey]*Restriction{{Link: who.Link, Author: who.Author}: &restriction}
 	return &narrowed, decision
 }

@@ -68,6 +68,7 @@ type Decider struct {
 	authors               map[AuthorKey]*Restriction
 	links, users, ownNode area
 	subjects              Subjects
+	tenures               Tenures
 }
 
 // New validates cfg and returns an authorizer.
@@ -291,7 +292,7 @@ func (d *Decider) policyOf(who *Principal) *Policy {
 	if forwarded || foreign {
 		return nil
 	}
-	return d.people[person.Name]
+	return d.localPolicy(who)
 }
 
 // grantOf returns the grant of the peer that forwarded a request, or nil if the chain's last hop is

@@ -1,10 +1,6 @@
 package access
 
-import (
-	"encoding/json"
-
-	"banyan/model"
-)
+import "encoding/json"
 
 // RightsOf returns a principal's own rights in a form that can be stored: a local user's rules, or
 // the restriction of another node's user. It is nil for a user who is removed or disabled, which
@@ -13,7 +9,7 @@ func (d *Decider) RightsOf(who Principal) []byte {
 	var rights any
 	if policy := d.policyOf(&who); policy != nil {
 		rights = policy.source
-	} else if r := d.restrictionOf(&who); who.Link != "" && (r.All || len(r.Ways) > 0) {
+	} else if r := d.restrictionOf(&who); who.Link != "" && (r.All || len(r.Ways) > 0 || d.Keeps(who)) {
 		rights = r
 	} else {
 		return nil
@@ -27,12 +23,13 @@ func (d *Decider) RightsOf(who Principal) []byte {
 // principal's scope, and the current grant of their link, still apply.
 func (d *Decider) WithRights(who Principal, rights []byte) (*Decider, error) {
 	narrowed := *d
+	narrowed.tenures = nil
 	if who.Link != "" {
-		r, err := ParseRestriction(rights, func(export string) (string, model.Path, bool) { return export, model.Root, true })
+		r, err := ParseSnapshot(rights)
 		if err != nil {
 			return nil, err
 		}
-		narrowed.authors = map[AuthorKey]*Restriction{{who.Link, who.Author}: r}
+		narrowed.authors = map[AuthorKey]*Restriction{{Link: who.Link, Author: who.Author}: r}
 		return &narrowed, nil
 	}
 

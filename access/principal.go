@@ -92,7 +92,16 @@ type Principal struct {
 	// Author is the peer's opaque name for the caller. A stored principal has only this, and gets the
 	// current restriction from Config.Authors.
 	Author string
+
+	// Tenure is set for the author of a definition, and for a caller of another node. A local caller has
+	// only its Token.
+	Tenure Tenure
+	// Watches marks the author of a definition that only watches, to which kept rights apply.
+	Watches bool
 }
 
 // AuthorKey identifies a stored principal that came over a link.
-type AuthorKey struct{ Link, Author string }
+type AuthorKey struct {
+	Link, Author string
+	Kept         bool // the rights that are kept for what only watches, and not the present ones
+}

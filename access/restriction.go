@@ -67,7 +67,10 @@ func (d *Decider) restrictionOf(who *Principal) *Restriction {
 	case who.Author == "": // the peer is of an older release
 		return unrestricted
 	}
-	if stored := d.authors[AuthorKey{who.Link, who.Author}]; stored != nil {
+	if kept := d.keptRestriction(who); who.Watches && kept != nil {
+		return kept
+	}
+	if stored := d.authors[AuthorKey{Link: who.Link, Author: who.Author}]; stored != nil {
 		return stored
 	}
 	return noRights

@@ -39,6 +39,7 @@ type Traits struct {
 	OverLinks bool // the node above may create this channel; it must connect only through package egress
 	Testable  bool // one poll tells whether the device's settings work, and only reads
 	Pushed    bool // its values are sent to it, and so stay unchanged while nothing arrives
+	Watches   bool // it has an author, and goes on with kept rights when they leave; see package runas
 	Lossy     bool // its senders do not repeat what it misses, as during a failover
 }
 

@@ -14,6 +14,7 @@ import (
 	"banyan/peering"
 	"banyan/server/internal/admin/changes"
 	"banyan/server/internal/admin/coverage"
+	"banyan/server/internal/admin/leavers"
 	"banyan/server/internal/admin/sites"
 	"banyan/server/internal/admin/support"
 	"banyan/server/internal/admin/system"
@@ -87,7 +88,7 @@ func (n *Node) allModules() []controller.Module {
 	n.router.Warners = []router.Warner{
 		{Folders: []model.Path{controller.LinksPath, controller.ExportsPath}, Warnings: n.withdrawal.Warnings},
 		{Folders: []model.Path{controller.ExportsPath}, Warnings: n.tunnels.Warnings},
-		{Folders: []model.Path{controller.UsersPath}, Warnings: n.authors.Warnings},
+		{Folders: []model.Path{controller.UsersPath}, Warnings: n.leavers.Warnings},
 		{Folders: []model.Path{oncall.Folder, controller.UsersPath}, Warnings: onCall.Warnings},
 	}
 	notifier := notify.New(notify.Config{
@@ -205,6 +206,7 @@ func (n *Node) allModules() []controller.Module {
 		n.support.Module(),
 		n.tenants.Module(),
 		coverageService.Module(),
+		n.leavers.Module(),
 		sinks.Module(sinks.Config{Env: n.env(), Router: n.router, Logs: n.logs, Searcher: n.searcher, History: n.history}),
 
 		n.system.Module(),
@@ -223,6 +225,7 @@ func (n *Node) compose(context.Context) error {
 	n.auth = auth.New(auth.Config{
 		Env: env, Audit: n.audit, Sealer: n.sealer, Grants: func() map[string]*access.Grant { return n.peers.Grants() },
 		Authors: func() map[access.AuthorKey]*access.Restriction { return n.peers.Restrictions() },
+		Tenures: func(d *access.Decider) access.Tenures { return n.authors.Accounts.Tenures(d) },
 	})
 	n.authors = runas.NewRemote(runas.Config{Env: env, Sealer: n.sealer, Decider: n.auth.Policies.Decider, Changed: n.auth.Policies.Changed})
 	n.signIn = signin.New(signin.Config{Env: env, Auth: n.auth, Audit: n.audit, Sealer: n.sealer})
@@ -323,7 +326,9 @@ func (n *Node) compose(context.Context) error {
 		AnnounceRestart: n.peers.AnnounceRestart, Listed: n.tunnels.Listed,
 		Examine: func(ctx context.Context, by access.Principal) []doctor.Finding { return n.system.Examine(ctx, by) },
 	})
+	n.leavers = leavers.New(leavers.Config{Env: env, Router: n.router, Accounts: n.authors.Accounts, Alerts: n.alerts})
 	calls := n.cluster.Calls()
+	maps.Copy(calls, n.leavers.Calls())
 	maps.Copy(calls, n.support.Calls())
 	maps.Copy(calls, n.tunnels.Calls())
 	maps.Copy(calls, n.tasks.Calls())

@@ -13,6 +13,7 @@ import (
 	"banyan/internal/sys/memlimit"
 	"banyan/model"
 	"banyan/pki"
+	"banyan/server/internal/admin/leavers"
 	"banyan/server/internal/admin/support"
 	"banyan/server/internal/admin/system"
 	"banyan/server/internal/admin/tenants"
@@ -86,6 +87,7 @@ type Node struct {
 	audit       *audit.Log
 	auth        *auth.Auth
 	authors     *runas.Remote
+	leavers     *leavers.Service
 	signIn      *signin.SSO
 	jobKeys     *push.JobKeys
 	brokers     *broker.Storage

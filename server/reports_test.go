@@ -233,9 +233,14 @@ func TestReportsAreMailedWithTheirAuthorsRights(t *testing.T) {
 	}
 
 	n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/users/bob"), Below: true})
-	n.user("bob", rules...)
+	n.user("bob", rule("/**", model.RightConfigure))
+	n.must(send)
+	if files := fmt.Sprint(receive().Files); !strings.Contains(files, "/devices/open") || strings.Contains(files, "secret") {
+		t.Errorf("with a new user of the author's name: %s", files)
+	}
+	n.must(stopOf("bob"))
 	if _, err := n.execute(n.admin(), send); model.KindOf(err) != model.KindDenied {
-		t.Errorf("with a new user of the author's name: %v", err)
+		t.Errorf("after a dismissal: %v", err)
 	}
 }
 

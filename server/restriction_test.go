@@ -1,13 +1,17 @@
 package server
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"banyan/access"
 	"banyan/internal/testing/needs"
+	"banyan/internal/testing/waittest"
 	"banyan/model"
+	"banyan/proto/linkv1"
+	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -20,6 +24,11 @@ func (n *linkedNode) confinedUser(name string, rules ...access.Rule) access.Prin
 	q.Arguments = append(q.Arguments, model.Argument{Name: auth.SettingRules, Value: auth.RulesValue(rules)})
 	n.must(q)
 	return access.Principal{Chain: access.Chain{Person: access.Person{Name: name}}}
+}
+
+// stopOf returns the request that stops all that a user has saved.
+func stopOf(user string) router.Request {
+	return router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: "stop_authored", Arguments: []model.Argument{textArgument("user", user)}}
 }
 
 func TestHeavyNarrowingReachesWhatWasSaved(t *testing.T) {
@@ -75,9 +84,19 @@ func TestHeavyNarrowingReachesWhatWasSaved(t *testing.T) {
 	n.hq.set("/users/eva", auth.SettingRules, auth.RulesValue(without()))
 	sumIs("60")
 
-	// A new user of the same name inherits nothing.
+	// It keeps her last rights, and a new user of the same name has no effect on them.
 	n.hq.remove("/users/eva")
-	n.hq.confinedUser("eva", without()...)
+	n.hq.confinedUser("eva", without("b")...)
+	waittest.Until(t, "the site knows that she has left", func() bool {
+		return slices.ContainsFunc(n.berlin.authors.Of("north"), func(r *linkv1.Restriction) bool { return len(r.GetKept()) > 0 })
+	})
+	n.berlin.set("/devices/hall/b", "setpoint", model.Float64(21))
+	sumIs("61")
+	waittest.Until(t, "her own node asks for a review", func() bool {
+		return slices.ContainsFunc(n.hq.alerts.Open(), func(a *alerts.Alert) bool { return strings.Contains(a.Message, "eva has left") })
+	})
+
+	n.hq.must(stopOf("eva"))
 	n.berlin.waits("/models/m:total", func(got string) bool { return !strings.HasSuffix(got, " good") })
 
 	n.berlin.remove("/models/m")
@@ -131,7 +150,8 @@ func TestHeavyAssignmentTakesItsDefinitionsOver(t *testing.T) {
 	site.waits("/models/m:x", is("1 good"))
 
 	hq.remove("/users/eva")
-	site.waits("/models/m:x", func(got string) bool { return !strings.HasSuffix(got, " good") })
+	hq.waits("/fleet/base:problem", func(got string) bool { return strings.Contains(got, "its author") })
 	hq.set("/fleet/base", "enforce", model.Bool(false))
+	site.waits("/models/m:author", func(got string) bool { return strings.HasPrefix(got, "admin@hq") })
 	site.waits("/models/m:x", is("1 good"))
 }

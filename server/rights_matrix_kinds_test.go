@@ -118,6 +118,8 @@ var matrixArguments = map[string][]string{
 	"checks:set": {"check=certificate", "delay=2s"}, "checks:unset": {"check=certificate"}, "checks:accept": {"path={root}/devices"},
 	"devices:scan": {"addresses=,"},
 
+	"review_authored": {"user=nobody"}, "hand_over_authored": {"user=nobody"}, "stop_authored": {"user=nobody"},
+
 	"discover": {"subnet=no subnet"}, "download": {"id={run}"}, "log": {"run=1"}, "cancel": {"run=1"}, "behind": {"position=1"},
 	"acknowledge": {"id={id}"}, "unacknowledge": {"id={id}"}, "shelve": {"id={id}", "until={in an hour}"}, "unshelve": {"id={id}"}, "assign": {"id={id}"},
 	"comment": {"id={id}", "comment=seen"}, "clear": {"id={id}"}, "escalate": {"id={id}"},

@@ -54,8 +54,8 @@ func TestHeavyRouteSendsWhatItsAuthorSees(t *testing.T) {
 	n.untilText(in.String, "/devices/vault")
 	n.untilText(in.String, "may no longer see it")
 
-	// Without an author it sends nothing but its own failure, although its paths do not match that.
-	n.ok(n.token, "set /users/eva:enabled", "false")
+	// Once it is stopped it sends nothing but its own failure, although its paths do not match that.
+	n.ok(n.token, "call /system:stop_authored", "user=eva")
 	raise("oven")
 	n.untilText(in.String, "its author is gone")
 	lacks("oven")

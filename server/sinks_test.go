@@ -124,8 +124,8 @@ func TestSinkSendsWhatItsAuthorSees(t *testing.T) {
 		}
 	}
 
-	// Without its author a sink waits. It passes over nothing, and the next author continues.
-	n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/users/bob")})
+	// A sink that is stopped with its author waits. It passes over nothing, and the next author continues.
+	n.must(stopOf("bob"))
 	say("/devices/open", "note", "two")
 	waitForSink(t, n.Node, "notes", "state", "failing")
 	waitForSink(t, n.Node, "samples", "state", "failing")

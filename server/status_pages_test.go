@@ -202,7 +202,9 @@ func TestStatusPageReadsWithItsAuthorsCurrentRights(t *testing.T) {
 	n.ok(n.token, "set /users/author:rules", "pattern,right\n/**,view")
 	after(6*time.Second, "its return", "All services are operational", "% uptime")
 	n.ok(n.token, "remove /users/author")
-	after(6*time.Second, "the author's removal", "The current state is unknown", "Uptime unknown")
+	after(6*time.Second, "the author's removal", "All services are operational", "% uptime")
+	n.ok(n.token, "call /system:stop_authored", "user=author")
+	after(6*time.Second, "the author's dismissal", "The current state is unknown", "Uptime unknown")
 }
 
 func TestStatusPageBehindALink(t *testing.T) {

@@ -230,5 +230,7 @@ func TestTargetsObeyTheirAuthorsRights(t *testing.T) {
 	n.refuses("denied", n.token, "call /devices/nodes:refresh")
 	n.hasTargets("/devices/nodes", "a http://127.0.0.1:"+port+"/metrics nodes")
 	n.ok(n.token, "remove /users/bob")
+	n.refuses("denied", n.token, "call /devices/nodes:refresh")
+	n.ok(n.token, "call /system:stop_authored", "user=bob")
 	n.refuses("its author", n.token, "call /devices/nodes:refresh")
 }

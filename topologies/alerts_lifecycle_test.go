@@ -271,8 +271,11 @@ func TestLostAuthorIsAnAlert(t *testing.T) {
 			n.Errorf("doctor finds %s", found)
 		}
 
+		n.set("berlin", "/alerts/author-left:enabled", "false")
 		n.set("berlin", "/users/carol:enabled", "false")
 		const gone = " does not work: its author was removed or disabled, or may no longer see it"
+		expect("/maintenance/weekly does not work: its author may not operate the alerts of /devices/*", "/tasks/monthly"+gone)
+		n.authored("berlin", "stop", "carol")
 		expect("/maintenance/weekly does not work: its author may not operate the alerts of /devices/*", "/reports/monthly"+gone, "/tasks/monthly"+gone)
 
 		n.set("berlin", "/maintenance/weekly:comment", "ours now")

@@ -348,11 +348,18 @@ func TestDefinitionsHaveTheRightsOfTheirAuthor(t *testing.T) {
 			n.Error("an author can be erased")
 		}
 		n.set("berlin", "/alerts/definition-failing:message", "{name} fails")
+		n.set("berlin", "/alerts/author-left:enabled", "false")
 		n.set("berlin", "/users/carol:enabled", "false")
+		n.set("berlin", setpoint, "0")
+		time.Sleep(time.Second)
+		n.set("berlin", setpoint, "91")
+		a = n.expect(62*time.Second, "berlin", "hot")[0]
+		n.contains("the timeline without the author", n.timeline("berlin", a.GetId()), "skipped: the definition's author has left")
+		n.authored("berlin", "stop", "carol")
 		n.expect(62*time.Second, "berlin", "hot fails", "hot [unknown]")
 
 		n.set("berlin", "/devices/hidden:setpoint", "0")
-		n.set("berlin", "/alerts/hot:action_limit", "2") // the administrator takes it over
+		n.set("berlin", "/alerts/hot:action_limit", "3") // the administrator takes it over
 		var outcomes []any
 		for range 2 {
 			n.set("berlin", setpoint, "0")
@@ -362,7 +369,7 @@ func TestDefinitionsHaveTheRightsOfTheirAuthor(t *testing.T) {
 			outcomes = append(outcomes, n.get("berlin", setpoint))
 		}
 		got := n.timeline("berlin", n.expect(0, "berlin", "hot")[0].GetId())
-		if fmt.Sprint(outcomes) != "[78 91]" || !strings.Contains(got, "skipped: the limit of 2") {
+		if fmt.Sprint(outcomes) != "[78 91]" || !strings.Contains(got, "skipped: the limit of 3") {
 			n.Errorf("the setpoints were %v, and the timeline is %s", outcomes, got)
 		}
 	})

@@ -138,7 +138,11 @@ func (r *randomNetwork) addRules(n *alertNetwork, node string) {
 		create(node, "/alerts/extra", "alert", "watch=/**/devices/**:state", `when=device && value == "no-response"`, "severity=critical", r.pick("", "local=true"))
 	}
 	time.Sleep(time.Second)
+	n.set(node, "/alerts/author-left:enabled", "false")
 	n.remove(node, "/users/leaver")
+	if r.IntN(2) == 0 {
+		n.authored(node, "stop", "leaver")
+	}
 }
 
 // topics returns those of the receivers that a report names.

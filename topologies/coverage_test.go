@@ -112,9 +112,11 @@ func TestCoverageOfASiteInTwoRegions(t *testing.T) {
 		n.create("leaver@hq", "/routes/people", "route", "channel=/channels/ops,/users/admin")
 		time.Sleep(time.Second)
 		n.remove("hq", "/users/leaver")
-		n.expectHoles("hq", "/", "routes", "hole stopped-route 0; hole stopped-channel 0")
+		n.expectHoles("hq", "/", "routes", "")
+		n.authored("hq", "stop", "leaver")
+		n.expectHoles("hq", "/", "routes", "hole stopped-route 0; hole stopped-route 0")
 		tested, err := n.at("hq").Tree.Call(n.Context(), &apiv1.CallRequest{Path: "/routes/people", Function: "test", Texts: map[string]string{"path": "/north"}})
-		n.contains("the route's test", fmt.Sprint(tested, err), "stopped, because", "notifies admin")
+		n.contains("the route's test", fmt.Sprint(tested, err), "its author may not see")
 
 		for refusal, texts := range map[string]map[string]string{
 			"needs configure on /south": {"paths": "/north,/south", "aspect": "history", "reason": "x"},

@@ -32,10 +32,11 @@ func TestRouteOutlivesItsAuthor(t *testing.T) {
 				flood("cellar")
 				r.expect(n, 10*time.Second, "alice raised; team raised")
 
-				n.contains("the warning", n.warningsOf(author.node, account, "enabled", "false"), "The route "+author.berlin+"/routes/wet loses its author")
+				n.contains("the warning", n.warningsOf(author.node, account, "enabled", "false"), "The route "+author.berlin+"/routes/wet goes on with the last rights")
 				n.remove(author.node, account)
-				r.expect(n, 15*time.Second, "team withdrawn")
-				n.same("its state", n.get("berlin", "/routes/wet:state"), "failing")
+				r.expect(n, 15*time.Second, "")
+				n.wantRoute("berlin", "wet", "ok", "")
+				n.contains("the alert", n.leaverAlert(author.node), author.user+" has left", "sends to "+author.berlin+"/rotas/ops, "+author.berlin+"/channels/push")
 				n.restart("berlin")
 				r.expect(n, 25*time.Second, "alice escalated")
 				if got := fmt.Sprint(n.get("berlin", "/devices/cellar:setpoint")); got == "7" {
@@ -46,28 +47,78 @@ func TestRouteOutlivesItsAuthor(t *testing.T) {
 				r.expect(n, 10*time.Second, "")
 				n.remove("berlin", "/devices/vault")
 				flood("attic")
-				r.expect(n, 10*time.Second, "alice raised")
+				r.expect(n, 10*time.Second, "alice raised; team raised")
 
-				n.set("berlin", "/routes/wet:channel", "/rotas/ops,/channels/push")
-				r.expect(n, 10*time.Second, "team reminder")
+				n.authored(author.node, "stop", author.user)
+				r.expect(n, 15*time.Second, "alice withdrawn; team withdrawn")
+				flood("loft")
+				r.expect(n, 10*time.Second, "")
+				n.same("its state", n.get("berlin", "/routes/wet:state"), "failing")
+
+				n.authored(author.node, "hand_over", author.user)
+				time.Sleep(10 * time.Second)
 				n.wantRoute("berlin", "wet", "ok", "")
+				n.same("the alert", n.leaverAlert(author.node), "")
 			})
 		})
 	}
 }
 
-func TestRouteThatHasStoppedStaysSo(t *testing.T) {
+// authored calls one of the functions for a user's definitions.
+func (n *alertNetwork) authored(place, verb, user string) string {
+	n.Helper()
+	answer, err := n.at(place).Tree.Call(n.Context(), &apiv1.CallRequest{Path: "/system", Function: verb + "_authored", Texts: map[string]string{"user": user}})
+	n.must(err)
+	return answer.String()
+}
+
+// leaverAlert returns the texts of a node's active alerts about users who have left.
+func (n *alertNetwork) leaverAlert(place string) (text string) {
+	n.Helper()
+	for _, a := range n.alerts(place) {
+		if a.GetActive() && a.GetDefinition() == "/alerts/author-left" {
+			text += a.GetMessage() + "\n" + a.GetDescription()
+		}
+	}
+	return text
+}
+
+func TestDismissalStopsTheChannelsThatTheUserHasSet(t *testing.T) {
 	needs.Time(t)
-	withRota(t, []string{"channel=/rotas/ops"}, func(n *alertNetwork, r *toldReceiver) {
-		n.set("berlin", "/users/outsider:rules", "pattern,right\n/**,configure")
-		n.set("outsider@berlin", "/routes/ops:channel", "/rotas/ops")
-		time.Sleep(time.Second)
-		n.set("berlin", "/users/outsider:rules", noRules)
-		time.Sleep(time.Second)
+	withRota(t, []string{"channel=/channels/push"}, func(n *alertNetwork, _ *toldReceiver) {
+		n.set("berlin", "/users/outsider:rules", "pattern,right\n/**,administer")
+		address := fmt.Sprint(n.get("berlin", "/channels/push:url"))
+		n.set("outsider@berlin", "/channels/push:url", address)
 		n.set("berlin", "/users/outsider:enabled", "false")
-		n.raiseHot()
-		r.expect(n, 10*time.Second, "")
-		n.contains("the route", fmt.Sprint(n.get("berlin", "/routes/ops:detail")), "it sends no alerts")
+		time.Sleep(5 * time.Second)
+		n.contains("the alert", n.leaverAlert("berlin"), "/channels/push: goes on, and sends to an address that they chose")
+		n.authored("berlin", "review", "outsider")
+		time.Sleep(20 * time.Second)
+
+		n.authored("berlin", "stop", "outsider")
+		time.Sleep(5 * time.Second)
+		n.contains("the channel", fmt.Sprint(n.get("berlin", "/channels/push:detail")), "it was stopped")
+		n.contains("the alert", n.leaverAlert("berlin"), "/channels/push: stopped")
+		n.authored("berlin", "hand_over", "outsider")
+		time.Sleep(5 * time.Second)
+		if state := n.get("berlin", "/channels/push:state"); state == "failing" {
+			n.Errorf("after the handover it fails: %s", n.get("berlin", "/channels/push:detail"))
+		}
+	})
+}
+
+func TestStoppedDefinitionIsAnAlertWhereverItIs(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	inAlertNetwork(t, "", func(n *alertNetwork) {
+		n.set("berlin", "/users/carol:rules", "pattern,right\n/**,configure")
+		n.create("carol@berlin", "/plant/limits/hot", "alert", "watch=/devices/*:setpoint", "when=value > 80")
+		n.set("berlin", "/users/carol:rules", "pattern,right\n/devices/**,view")
+		n.set("berlin", "/alerts/definition-failing:watch", "/alerts/**:problem, /models/**:problem") // as an earlier release has stored it
+		n.set("berlin", "/alerts/definition-failing:when", `value != ""`)
+		n.set("berlin", "/alerts/definition-failing:message", "{name} fails")
+		n.restart("berlin")
+		n.expect(70*time.Second, "berlin", "hot fails")
 	})
 }
 

@@ -51,7 +51,7 @@ test('find the holes from Situation, mend some and accept one', async ({ browser
   await expect(hole('history has no copy')).toHaveCount(0);
   await page.context().close();
 
-  await net.at('hq', 'remove', '/users/leaver');
+  await net.at('hq', 'users', 'stop', 'leaver');
   page = await net.signIn(browser, 'hq', 'alice');
   await go(page, 'coverage');
   await act('/routes/all has stopped', 'Take over');

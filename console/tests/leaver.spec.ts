@@ -11,11 +11,14 @@ test("take over a leaver's route", async ({ own, browser }, { outputDir }) => {
   await go(page, 'tree?path=/users/alice');
   await page.getByLabel('Enabled').click();
   await button(page, 'Save').click();
-  await expect(page.getByRole('dialog')).toContainText('The route /routes/ops loses its author alice');
-  await page.getByLabel('Take over 1 route').check();
+  await expect(page.getByRole('dialog')).toContainText('The route /routes/ops goes on with the last rights of alice');
+  await page.getByLabel('Take them over').check();
   await page.screenshot({ path: `${outputDir}/leaver.png` });
   await submit(page, 'Save');
   await expect(page.getByText('Settings saved')).toBeVisible();
+  await expect(page.getByRole('dialog')).toHaveCount(0);
+  await go(page, 'leavers');
+  await expect(page.getByText('Nothing to review')).toBeVisible();
   await page.context().close();
 
   expect(await own.at('hq', 'get', '/routes/ops:author')).toContain('admin');

@@ -58,6 +58,7 @@ var topics = map[string]string{
 	"view/roles":             "reference/security#rules-and-roles",
 	"view/tenants":           "reference/tenants",
 	"view/tokens":            "reference/security#api-tokens",
+	"view/leavers":           "reference/leavers",
 	"view/displays":          "reference/displays",
 	"view/status-pages":      "reference/status-pages",
 	"view/sign-in":           "reference/sign-in",
@@ -246,6 +247,7 @@ var topics = map[string]string{
 
 	// Built-in alert definitions.
 	"alert/alert-log":               "reference/events#the-alert-log",
+	"alert/author-left":             "reference/leavers",
 	"alert/author-lost":             "reference/security#tokens-and-authors",
 	"alert/backup-incomplete":       "reference/operations#scheduled-backups",
 	"alert/backup-failed":           "reference/operations#scheduled-backups",

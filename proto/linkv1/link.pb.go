@@ -3201,10 +3201,14 @@ func (*ExecuteRequest_Restricted) isExecuteRequest_Operation() {}
 
 // What the sender and the nodes before it allow a caller.
 type Restriction struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Author        string                 `protobuf:"bytes,1,opt,name=author,proto3" json:"author,omitempty"` // the sender's opaque name for the user or token
-	Ticket        []byte                 `protobuf:"bytes,2,opt,name=ticket,proto3" json:"ticket,omitempty"` // encrypted; lets the sender work out the rights again
-	Rights        []byte                 `protobuf:"bytes,3,opt,name=rights,proto3" json:"rights,omitempty"` // access.Restriction as JSON; empty in an update if none are left
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Author string                 `protobuf:"bytes,1,opt,name=author,proto3" json:"author,omitempty"` // the sender's opaque name for the user or token
+	Ticket []byte                 `protobuf:"bytes,2,opt,name=ticket,proto3" json:"ticket,omitempty"` // encrypted; lets the sender work out the rights again
+	Rights []byte                 `protobuf:"bytes,3,opt,name=rights,proto3" json:"rights,omitempty"` // access.Restriction as JSON; empty in an update if none are left
+	// The rights of the caller's definitions that only watch, in the same form. It is set in an update
+	// once the caller has left or lost a role.
+	Kept          []byte `protobuf:"bytes,4,opt,name=kept,proto3" json:"kept,omitempty"`
+	Tenure        []byte `protobuf:"bytes,5,opt,name=tenure,proto3" json:"tenure,omitempty"` // access.Tenure as JSON, by which the caller's own node finds what they have saved
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3256,6 +3260,20 @@ func (x *Restriction) GetTicket() []byte {
 func (x *Restriction) GetRights() []byte {
 	if x != nil {
 		return x.Rights
+	}
+	return nil
+}
+
+func (x *Restriction) GetKept() []byte {
+	if x != nil {
+		return x.Kept
+	}
+	return nil
+}
+
+func (x *Restriction) GetTenure() []byte {
+	if x != nil {
+		return x.Tenure
 	}
 	return nil
 }
@@ -9504,11 +9522,13 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x06target\x18\r \x01(\v2\x1a.banyan.model.v1.ContextIdR\x06target\x12\x1a\n" +
 	"\bdocument\x18\x0e \x01(\fR\bdocument\x12\x18\n" +
 	"\aconfirm\x18\x10 \x01(\bR\aconfirmB\v\n" +
-	"\toperation\"U\n" +
+	"\toperation\"\x81\x01\n" +
 	"\vRestriction\x12\x16\n" +
 	"\x06author\x18\x01 \x01(\tR\x06author\x12\x16\n" +
 	"\x06ticket\x18\x02 \x01(\fR\x06ticket\x12\x16\n" +
-	"\x06rights\x18\x03 \x01(\fR\x06rights\"G\n" +
+	"\x06rights\x18\x03 \x01(\fR\x06rights\x12\x12\n" +
+	"\x04kept\x18\x04 \x01(\fR\x04kept\x12\x16\n" +
+	"\x06tenure\x18\x05 \x01(\fR\x06tenure\"G\n" +
 	"\x0eAuthorsRequest\x125\n" +
 	"\aupdates\x18\x01 \x03(\v2\x1b.banyan.link.v1.RestrictionR\aupdates\"F\n" +
 	"\x0fAuthorsResponse\x123\n" +

@@ -34,11 +34,12 @@ const (
 // Node has what most modules take in their Config. Restart replaces all of these fields.
 type Node struct {
 	controller.Env
-	Router *router.Router
-	Auth   *auth.Auth
-	Audit  *audit.Log
-	Logs   *eventrecorder.Logs
-	Sealer *pki.Sealer
+	Router  *router.Router
+	Auth    *auth.Auth
+	Authors *runas.Remote
+	Audit   *audit.Log
+	Logs    *eventrecorder.Logs
+	Sealer  *pki.Sealer
 
 	t     testing.TB
 	build func(*Node) []controller.Module
@@ -76,11 +77,11 @@ func (n *Node) Restart() {
 	ctx := n.t.Context()
 
 	committer, newRun := n.open(ctx)
-	authors := n.compose()
+	n.compose()
 	folders := controller.Declaration{Schema: controller.FolderSchema, Kind: controller.Kind{Controller: controller.Folders{}, Movable: true}}
 	modules := append([]controller.Module{
 		{Name: "folders", Kinds: []controller.Declaration{folders}},
-		n.Auth.Module(), authors.Module(), n.Audit.Module(), n.Router.Module(), n.Logs.Module(),
+		n.Auth.Module(), n.Authors.Module(), n.Audit.Module(), n.Router.Module(), n.Logs.Module(),
 	}, n.build(n)...)
 
 	var tasks []controller.Task
@@ -98,7 +99,7 @@ func (n *Node) Restart() {
 	n.check(err)
 	n.Subjects.Loaded(n.Tree)
 	n.check(n.Router.Ledger.Load(ctx))
-	n.check(authors.Load(ctx))
+	n.check(n.Authors.Load(ctx))
 	n.Commits.Tell()
 
 	n.run(controller.Task{Name: "commits", Run: committer.Run}, controller.Task{Name: "pulse", Run: n.Commits.Pulse.Run})
@@ -143,18 +144,20 @@ func (n *Node) open(ctx context.Context) (committer *failover.Solo, newRun []sto
 }
 
 // compose makes the router and the modules that it needs.
-func (n *Node) compose() (authors *runas.Remote) {
+func (n *Node) compose() {
 	n.Audit = audit.New(n.Commits, n.Now, n.Log)
-	n.Auth = auth.New(auth.Config{Env: n.Env, Audit: n.Audit, Sealer: n.Sealer, Grants: func() map[string]*access.Grant { return nil }})
-	authors = runas.NewRemote(runas.Config{Env: n.Env, Sealer: n.Sealer, Decider: n.Auth.Policies.Decider, Changed: n.Auth.Policies.Changed})
+	n.Auth = auth.New(auth.Config{
+		Env: n.Env, Audit: n.Audit, Sealer: n.Sealer, Grants: func() map[string]*access.Grant { return nil },
+		Tenures: func(d *access.Decider) access.Tenures { return n.Authors.Accounts.Tenures(d) },
+	})
+	n.Authors = runas.NewRemote(runas.Config{Env: n.Env, Sealer: n.Sealer, Decider: n.Auth.Policies.Decider, Changed: n.Auth.Policies.Changed})
 	n.Router = router.New(router.Config{
-		Env: n.Env, Auth: n.Auth, Audit: n.Audit, Authors: authors, Sealer: n.Sealer, Reached: func(string) {},
+		Env: n.Env, Auth: n.Auth, Audit: n.Audit, Authors: n.Authors, Sealer: n.Sealer, Reached: func(string) {},
 		Part: func(*tree.Context) (controller.Kind, bool) { return controller.Kind{}, false },
 	})
 	n.Router.Connect(noLinks{}, noLinks{})
 	n.Router.Changes = noUndo{}
 	n.Router.RecordAlert = n.Logs.All[model.LogAlert].Record
-	return authors
 }
 
 // populate creates the built-in contexts and the administrator. A context whose kind no module has

@@ -213,6 +213,8 @@ users:
 	expect("<nil>")(bob.Tree.Set(t.Context(), &apiv1.SetRequest{Address: "/desks/it:severity", Text: "error"}))
 	expect("author bob may not")(n.at("hq").Tree.Call(t.Context(), take))
 	expect("<nil>")(n.at("hq").Tree.Remove(t.Context(), &apiv1.RemoveRequest{Path: "/users/bob"}))
+	expect("author bob may not")(n.at("hq").Tree.Call(t.Context(), take)) // it goes on, with no more rights
+	expect("<nil>")(n.at("hq").Tree.Call(t.Context(), &apiv1.CallRequest{Path: "/system", Function: "stop_authored", Texts: map[string]string{"user": "bob"}}))
 	n.awaitText("hq", "/desks/it:detail", "author was removed")
 
 	n.setText("hq", "/alerts/desk-failing:delay", "0s")

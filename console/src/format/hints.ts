@@ -24,6 +24,7 @@ const PLACES = Object.entries({
   fleet: 'Sites › Assignments',
   tenants: 'Settings › Tenants',
   tokens: 'Settings › API tokens',
+  ...Object.fromEntries(['leavers', 'hand-over', 'review'].map((verb) => [`users ${verb}`, 'Settings › Leavers'])),
   audit: 'Settings › Audit log',
   changes: 'the Changes tab',
   backup: 'Settings › Backup',

@@ -1,6 +1,6 @@
-<!-- Shows what the node warns of before an edit, and offers to take over the routes that lose their author. -->
+<!-- Shows what the node warns of before an edit, and asks what is to become of a leaver's definitions. -->
 <script lang="ts">
-  import { change, describe } from '../api/tree';
+  import { byName, call, records } from '../api/tree';
   import { plural } from '../format/words';
   import { toastFailure } from '../state/overlays.svelte';
   import Dialog from '../ui/Dialog.svelte';
@@ -14,31 +14,42 @@
   }
   let { title, warnings, submit, run, close }: Props = $props();
 
-  const routes = $derived(warnings.flatMap((text) => /^The route (\S+) loses its author/.exec(text)?.[1] ?? []));
-  let takeOver = $state(false);
+  const HAND_OVER = /banyan users hand-over (\S+)(?: --token (\S+))?$/;
+  const CHOICES = [
+    ['', 'Review them later', 'An alert asks for that until someone has.'],
+    ['hand_over_authored', 'Take them over', 'They all run with your rights, including scripts and actions.'],
+    ['stop_authored', 'Stop them all', 'For a dismissal or a stolen account. Alerts may then reach nobody.'],
+  ] as const;
+
+  const leavers = $derived(
+    warnings.flatMap((text): Record<string, string>[] => {
+      const [, user, token] = HAND_OVER.exec(text) ?? [];
+      return user ? [token ? { user, token } : { user }] : [];
+    }),
+  );
+  const paragraphs = $derived(warnings.filter((text) => !HAND_OVER.test(text)));
+  let chosen = $state('');
 
   async function confirm() {
-    // Failures are only reported: a route at an unreachable site must not keep a departing user's account open.
-    if (takeOver) await Promise.all(routes.map((path) => becomeAuthor(path).catch(toastFailure)));
-    await run();
+    await run(); // first, so that an unreachable site does not keep the account open
+    if (chosen) await Promise.all(leavers.map((texts) => applyChoice(texts).catch(toastFailure)));
     close();
   }
 
-  async function becomeAuthor(path: string) {
-    const { revision, settings } = await describe(path);
-    await change(path, revision, { settings: { channel: settings.find((s) => s.name === 'channel')?.value } });
+  async function applyChoice(texts: Record<string, string>) {
+    const refused = records(byName((await call(`/system:${chosen}`, { texts })).results).refused);
+    if (refused.length) throw new Error(`${plural(refused.length, 'definition')} not taken over: see Settings › Leavers`);
   }
 </script>
 
-<Dialog help={routes.length > 0 ? 'kind/route' : undefined} {title} {close} {submit} danger onsubmit={confirm}>
-  {#each warnings as paragraph, i (i)}<p class="soft wrap">{paragraph}</p>{/each}
-  {#if routes.length > 0}
-    <label class="choice">
-      <input type="checkbox" bind:checked={takeOver} />
-      <span>
-        <strong>Take over {plural(routes.length, 'route')}</strong>
-        <span class="muted">Their channels then get the alerts that you may see.</span>
-      </span>
-    </label>
+<Dialog help={leavers.length > 0 ? 'view/leavers' : undefined} {title} {close} {submit} danger onsubmit={confirm}>
+  {#each paragraphs as paragraph, i (i)}<p class="soft wrap">{paragraph}</p>{/each}
+  {#if leavers.length > 0}
+    {#each CHOICES as [value, label, remark] (value)}
+      <label class="choice">
+        <input type="radio" name="definitions" {value} bind:group={chosen} />
+        <span><strong>{label}</strong><span class="muted">{remark}</span></span>
+      </label>
+    {/each}
   {/if}
 </Dialog>

@@ -170,6 +170,7 @@ export const MENU: Entry[] = [
       section('roles', { used: ['role'] }),
       section('sign-in'),
       section('tokens'),
+      section('leavers'),
       section('audit'),
       section('history', { tab: 'Storage' }),
       section('backup'),

@@ -7,5 +7,6 @@
 //   - tunnels: Connections from a user above to a port of a device.
 //   - support: The log, restarts, network tests and bundles, for administrators here or above.
 //   - changes: What each change of settings has replaced, and its undo.
+//   - leavers: The review and handover of what a user has saved before leaving.
 //   - system: /system, root CA rotation, health checks and /metrics.
 package admin

@@ -29,6 +29,7 @@ another node. The first rule whose pattern matches a path decides; if none match
 is denied.`,
 		"  banyan users\n  banyan users add alice --right operate --pattern '/sites/**'")
 	cmd.AddCommand(newUserAdd(c), newUserRules(c), newUserPassword(c), newUserLocks(c), newUserUnlock(c))
+	cmd.AddCommand(newLeavers(c), newReview(c), newHandOver(c), newStop(c))
 	return cmd
 }
 

@@ -153,11 +153,13 @@ A staged assignment also shows each site's ring, and how its roll-out stands.`,
 
 // noteNoSites prints the likely reasons why an assignment matches no site.
 func noteNoSites(ctx context.Context, c *cli.Invocation, client *cli.Client, path model.Path) {
-	c.Note("%s reaches no site. Check its pattern with `banyan get %[1]s:sites`, and that the sites export their /system.", path)
-	info, err := client.Describe(ctx, path)
-	if err != nil {
-		return // the first note is useful without the second
+	info, _ := client.Describe(ctx, path) // the general note is useful without it
+	if problem, _ := cli.ReadingOf(info, "problem"); problem.GetValue().GetStringValue() != "" {
+		c.Note("%s is applied nowhere: %s.", path, cli.Clean(problem.GetValue().GetStringValue()))
+		return
 	}
+
+	c.Note("%s reaches no site. Check its pattern with `banyan get %[1]s:sites`, and that the sites export their /system.", path)
 	if tags, _ := cli.ReadingOf(info, "site_tags"); tags.GetValue().GetStringValue() != "" {
 		c.Note("It is only for sites whose tags match %s. To tag one, run there: `banyan tags /system KEY=VALUE`.", cli.Clean(tags.GetValue().GetStringValue()))
 	}

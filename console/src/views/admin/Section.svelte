@@ -24,6 +24,7 @@
   import Cluster from './Cluster.svelte';
   import Collection from './Collection.svelte';
   import Displays from './Displays.svelte';
+  import Leavers from './Leavers.svelte';
   import Report from './Report.svelte';
   import Requests from './Requests.svelte';
   import { isOffered, SECTIONS, type CollectionSpec, type SectionId } from './sections';
@@ -121,6 +122,7 @@
       {:else if id === 'upgrade'}<Upgrade />
       {:else if id === 'sign-in'}<SignInSettings />
       {:else if id === 'tokens'}<Collection spec={TOKENS} folder="/users" kind="token" />
+      {:else if id === 'leavers'}<Leavers />
       {:else if id === 'audit'}<Audit />
       {:else if id === 'backup'}<Backup />
       {:else if id === 'health'}

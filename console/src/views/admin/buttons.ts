@@ -23,11 +23,14 @@ interface Button {
 
 const adding = (noun: string, run: () => unknown): Button => ({ label: `Add ${noun}`, adds: true, run });
 
-/** Redeems an invitation from a node above. */
-async function joinUpwards() {
-  const context = await describe('/links');
-  const fn = context.functions.find((f) => f.name === 'join');
-  if (fn) openDialog(CallDialog, { context, fn });
+/** A button that asks for the arguments of a function, and calls it. */
+function calling(label: string, path: string, name: string): Button {
+  const open = async () => {
+    const context = await describe(path);
+    const fn = context.functions.find((f) => f.name === name);
+    if (fn) openDialog(CallDialog, { context, fn });
+  };
+  return { label, run: () => open().catch(toastFailure) };
 }
 
 /** `site` is the node that the section shows, and `remote` has the paths of all remote sites. */
@@ -35,7 +38,7 @@ export function buttonsOf(id: SectionId, site: string, remote: string[]): Button
   const { collection } = SECTIONS[id];
   const addToFolder = collection ? [adding(collection.noun, () => add(collection, site))] : [];
   const addProbe = mayAddProbe(remote) ? [adding('a probe', () => openDialog(ProbeWizard, {}))] : [];
-  const join = mayInviteAt('/') ? [{ label: 'Join a network', run: () => joinUpwards().catch(toastFailure) }] : [];
+  const join = mayInviteAt('/') ? [calling('Join a network', '/links', 'join')] : [];
   switch (id) {
     case 'network':
     case 'links':
@@ -54,6 +57,12 @@ export function buttonsOf(id: SectionId, site: string, remote: string[]): Button
       return [adding('provider', addProvider)];
     case 'tokens':
       return [adding('token', () => openDialog(TokenDialog, {}))];
+    case 'leavers':
+      return [
+        calling('Hand over…', '/system', 'hand_over_authored'),
+        calling('Mark as reviewed…', '/system', 'review_authored'),
+        calling('Stop everything…', '/system', 'stop_authored'),
+      ];
     case 'displays':
       return [adding('display', () => openDialog(DisplayDialog, {}))];
     case 'tenants':

@@ -85,15 +85,7 @@ func (s *Service) resave(ctx context.Context, m *siteMove, c *tree.Context) erro
 		return model.Errorf(model.KindDenied, "its author has no access at the new path")
 	}
 
-	edit := router.Edit{Op: controller.OpSet, Path: c.Path, Expected: c.Version}
-	implied := s.cfg.Kinds[c.Schema.Kind].Implied
-	for i, value := range c.Settings {
-		declared := &c.Schema.Settings[i]
-		given := !value.IsNone() && !declared.Secret && !declared.Local
-		if given && (implied == nil || !implied(c, declared.Name)) {
-			edit.Settings = append(edit.Settings, model.Argument{Name: declared.Name, Value: value})
-		}
-	}
+	edit := router.Resave(s.cfg.Kinds, c)
 	_, err = s.cfg.Router.Execute(ctx, author.Principal, router.Request{Op: controller.OpApply, Edits: []router.Edit{edit}})
 	return err
 }

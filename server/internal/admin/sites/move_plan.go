@@ -30,7 +30,7 @@ func (s *Service) planMove(ctx context.Context, who access.Principal, from model
 	}
 
 	m := &siteMove{
-		From: from, To: to, Link: link.Path.Base(), By: runas.Encode(s.cfg.Tree, who), Force: given["force"].Bool(),
+		From: from, To: to, Link: link.Path.Base(), By: runas.Encode(s.cfg.Tree, s.cfg.Router.Decider(), who), Force: given["force"].Bool(),
 		Rights: given["rights"].IsNone() || given["rights"].Bool(), status: awaitingJoin,
 	}
 	_, m.Site, _ = s.cfg.Links.Provider(m.Link)

@@ -8,6 +8,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/admin/changes"
+	"banyan/server/internal/admin/leavers"
 	"banyan/server/internal/admin/support"
 	"banyan/server/internal/admin/tunnels"
 	"banyan/server/internal/collection/cabling"
@@ -50,7 +51,7 @@ var NodeSchema = model.Schema{
 		isolation.SystemSettings, auth.SignInSettings, cabling.SystemSettings, query.SystemSettings, changes.SystemSettings, upgrades.SystemSettings),
 	Functions: slices.Concat(audit.AuditFunctions, auth.SessionFunctions, router.ExplainFunctions, backups.BackupFunctions, doctorFunctions, identityFunctions,
 		cluster.Functions, fleet.SystemFunctions, tasks.SystemFunctions, cabling.SystemFunctions, upgrades.SystemFunctions, support.SystemFunctions,
-		tunnels.SystemFunctions),
+		tunnels.SystemFunctions, leavers.SystemFunctions),
 	Variables: slices.Concat([]model.Variable{
 		variableName:       {Name: "name", Type: model.TypeString, Description: "Name of the node."},
 		variableVersion:    {Name: "version", Type: model.TypeString, Description: "Version of Banyan that the node runs."},

@@ -11,7 +11,7 @@ import (
 	"banyan/tree"
 )
 
-// author is the user with whose current rights a definition reads and acts.
+// author is the user with whose rights a definition reads and acts.
 type author runas.Author
 
 // refuseWritten refuses values for the settings that only the node writes.
@@ -28,9 +28,12 @@ func parseAuthor(text string) (*author, error) {
 	if text == "" {
 		return nil, nil //nolint:nilnil // the node itself is the author
 	}
-	a, err := runas.Parse(text)
+	a, err := runas.ParseWatcher(text)
 	return (*author)(a), invalid.In(settingPrincipal, err)
 }
+
+// acting returns the author for corrective actions, to which kept rights do not apply.
+func (a *author) acting() *author { return (*author)((*runas.Author)(a).Acting()) }
 
 // may reports whether the author has a right. The nil author has all.
 func (a *author) may(d *access.Decider, e access.Entity, need model.Right) bool {

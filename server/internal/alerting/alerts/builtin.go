@@ -9,6 +9,7 @@ import (
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/alerts/series"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -53,7 +54,8 @@ func implied(c *tree.Context, setting string) bool {
 	return given && v.Equal(c.SettingNamed(setting))
 }
 
-// createBuiltins creates the built-in definitions whose paths are free.
+// createBuiltins creates the built-in definitions whose paths are free, and updates those that are as
+// an earlier release made them.
 func (s *Service) createBuiltins(ctx context.Context) error {
 	if root, there := s.Tree.Lookup(Root); !there || !controller.Own(&root) || s.Kinds[root.Schema.Kind].Whole {
 		s.Log.Warn("there are no built-in alerts, because their folder is used for something else", "path", Root)
@@ -64,7 +66,12 @@ func (s *Service) createBuiltins(ctx context.Context) error {
 	mounts := controller.MountPoints(s.Tree)
 	for _, name := range slices.Sorted(maps.Keys(builtin.Definitions)) {
 		path, _ := Root.Child(name) // the names are valid segments
-		_, taken := s.Tree.Lookup(path)
+		stored, taken := s.Tree.Lookup(path)
+		if taken && controller.Own(&stored) && s.Releases.AllRun(releases.Format7) {
+			if updates := builtin.Updates(stored.SettingNamed(settingBuiltin).Text(), stored.SettingNamed); updates != nil {
+				changes = append(changes, store.Set{Target: controller.Target(&stored), Settings: updates})
+			}
+		}
 		below, _ := s.Tree.Children(path, "", 1)
 		if _, mounted := mounts.At(path); taken || mounted || len(below) > 0 {
 			continue

@@ -77,11 +77,13 @@ func (e *engine) runActions(ctx context.Context) error {
 				e.finishAction(a, "skipped: "+a.skipped)
 			case action == nil || by == nil || !d.running():
 				e.finishAction(a, "skipped: the definition has changed")
+			case !by.acting().present(e.Tree, e.Router.Decider(), d.path, KindDefinition):
+				e.finishAction(a, "skipped: the definition's author has left; save it again to take it over")
 			default:
 				busy[a.in] = true
 				running.Go(func() {
 					outcome := action.Text + ": done"
-					if err := e.execute(ctx, by.Principal, action, a); ctx.Err() != nil {
+					if err := e.execute(ctx, by.acting().Principal, action, a); ctx.Err() != nil {
 						return // it is still due at the next start
 					} else if err != nil {
 						outcome = action.Text + ": failed: " + err.Error()

@@ -60,6 +60,7 @@ var definitionSchema = model.Schema{
 	Traits: model.Traits{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "its alerts are no longer raised",
 		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed, Summaries: []string{"watched"}, Quoting: []string{"test"}, Alerting: true, Carried: true,
+		Watches: true,
 	},
 	Form: model.Form{
 		{Setting: "watch", Basic: true, Syntax: model.SyntaxVariables, List: true, Example: "/devices/*:temperature"},

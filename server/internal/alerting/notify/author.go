@@ -71,6 +71,11 @@ func (s *Service) outlived(r *route) bool {
 	return state == authorOutlived
 }
 
+// mayCommand reports whether a route's steps run on_escalate, which they do not with kept rights.
+func (s *Service) mayCommand(r *route) bool {
+	return r.author == nil || r.author.Acting().Present(s.cfg.Tree, s.cfg.Router.Decider(), model.MustPath(r.path), KindRoute)
+}
+
 // stopped reports whether a route no longer sends to a target because its author is gone. Channels
 // always stop: they have no rights of their own to limit what they get, and the former author may
 // still be able to read them.

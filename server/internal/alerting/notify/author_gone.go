@@ -14,9 +14,10 @@ import (
 // authorPrefix + the author's key is the record of the last rights of a route's author.
 const authorPrefix = "a/"
 
-// lastRights holds the rights that the authors of routes had while their accounts existed. An
-// author who was removed before these were recorded has none, so a route that has stopped does not
-// start again by itself.
+// lastRights holds the rights that the authors of routes had while their accounts existed. They apply
+// only to an author without kept rights, whose node ran an older release when they left, and so has
+// asked nobody to review the channels. An author who was removed before these were recorded has none,
+// so a route that has stopped does not start again by itself.
 type lastRights struct {
 	mu        sync.Mutex // guards the rest
 	stored    map[string][]byte
@@ -71,6 +72,9 @@ func (s *Service) authorshipOf(r *route) (authorship, *access.Decider) {
 	if r.author == nil {
 		return authorPresent, current
 	}
+	if fault.Planted(fault.RouteStopsWithAuthor) && !s.mayCommand(r) {
+		return authorLost, current
+	}
 	path := model.MustPath(r.path)
 	if r.author.Present(s.cfg.Tree, current, path, KindRoute) {
 		return authorPresent, current
@@ -79,7 +83,7 @@ func (s *Service) authorshipOf(r *route) (authorship, *access.Decider) {
 	last := s.lastRightsOf(r.author, current)
 	namesPeople := slices.ContainsFunc(r.targetRefs(), func(u targetRef) bool { return s.cfg.OnCall.StandsForUser(u.channel) })
 	outlives := last != nil && namesPeople && r.author.Sees(last, path, KindRoute)
-	if outlives && !fault.Planted(fault.RouteStopsWithAuthor) {
+	if outlives {
 		return authorOutlived, last
 	}
 	return authorLost, current

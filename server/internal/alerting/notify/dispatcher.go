@@ -220,7 +220,7 @@ type escalation struct{ alert, target string }
 func (d *dispatcher) escalate(ctx context.Context, r *activeRoute) {
 	due := r.escalated
 	r.escalated = nil
-	if len(due) == 0 || d.outlived(r.route) {
+	if len(due) == 0 || !d.mayCommand(r.route) {
 		return
 	}
 

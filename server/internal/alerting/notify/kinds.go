@@ -108,7 +108,7 @@ func channelSchema(kind, description string, usesEgress bool, form model.Form, o
 	return model.Schema{
 		Traits: model.Traits{
 			Status: model.ByServiceState, Sends: model.SendsNotifications, Stops: stopsNotifications,
-			Tenants: tenants, Displays: model.ShowsState, Undo: model.Allowed, OverLinks: usesEgress,
+			Tenants: tenants, Displays: model.ShowsState, Undo: model.Allowed, OverLinks: usesEgress, Watches: true,
 		},
 		Kind: kind, Description: description, Form: slices.Concat(form, channelForm),
 		Settings: slices.Concat(own, []model.Setting{
@@ -220,7 +220,7 @@ var routeSchema = model.Schema{
 	Kind: KindRoute, Description: "Chooses which alerts of this node and of the nodes below it go to which channels.",
 	Traits: model.Traits{
 		Status: model.ByServiceState, Sends: model.SendsNothing, Stops: stopsNotifications,
-		Tenants: model.Allowed, Displays: model.ShowsState, Undo: model.Allowed, Alerting: true,
+		Tenants: model.Allowed, Displays: model.ShowsState, Undo: model.Allowed, Alerting: true, Watches: true,
 	},
 	Form: routeForm,
 	Settings: slices.Concat([]model.Setting{

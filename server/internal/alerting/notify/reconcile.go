@@ -32,6 +32,7 @@ type boundContext struct {
 	problem   string // why its settings cannot be used
 	usedBy    string // of a channel
 	published []model.Value
+	dismissed bool // it is a channel that was stopped with its local author
 
 	// These are for a remote channel.
 	remote   bool
@@ -110,11 +111,12 @@ func (d *dispatcher) reconcileChannel(ctx context.Context, c *tree.Context) {
 	var err error
 	b.remote = runas.LinkOf(c.SettingNamed) != ""
 	b.reviewed = d.cfg.Router.Decider()
+	b.dismissed = d.isDismissed(c)
 	b.reader, err = d.readerOf(c)
 	if err == nil { // a read that a stop interrupts would make the channel unusable, and fail its queue
 		l.channel, err = d.channelOf(context.WithoutCancel(ctx), c)
 	}
-	switch stopped := b.remote && b.reader == nil; {
+	switch stopped := b.dismissed || b.remote && b.reader == nil; {
 	case err != nil && (!stopped || c.SettingNamed(settingEnabled).Bool()):
 		l.channel = nil
 		l.unusable = err.Error()

@@ -29,14 +29,15 @@ type reader struct {
 }
 
 // signRemote applies the limits of remote channels to a proposal, whose rights the router has checked.
-// The user who sets its destination over a link becomes its author.
+// The user who sets its destination over a link becomes its author. So does a local user for a channel
+// that is not remote, only so that their departure lists it and their dismissal stops it.
 func (s *Service) signRemote(p *controller.Proposal) error {
 	_, ofTenant := isolation.Above(p.Tree, p.Path)
 	fromAbove := p.By.Link != "" && !ofTenant
 	signs := fromAbove && (p.At == nil || redirects(p))
 	switch {
 	case !signs && runas.LinkOf(p.After) == "":
-		return nil
+		return s.signLocal(p)
 	case p.After(contact.SettingPersonal).Bool():
 		return invalid.Setting(contact.SettingPersonal, "name the recipients in the channel", "a channel that was created over a link cannot deliver to users")
 	case p.After(pagerduty.SettingURL).Text() != "":
@@ -45,6 +46,21 @@ func (s *Service) signRemote(p *controller.Proposal) error {
 		return nil
 	}
 	return runas.Sign(p)
+}
+
+func (s *Service) signLocal(p *controller.Proposal) error {
+	storable := runas.Has(p.Schema) && s.cfg.Releases.CanStore(p.Schema.Kind, runas.SettingPrincipal)
+	if storable && p.By.Link == "" && redirects(p) {
+		return runas.Sign(p)
+	}
+	return nil
+}
+
+// isDismissed reports whether the local user who has set a channel's destination has had all their
+// definitions stopped.
+func (s *Service) isDismissed(c *tree.Context) bool {
+	author, err := runas.Parse(c.SettingNamed(runas.SettingPrincipal).Text())
+	return err == nil && author.Principal.Link == "" && runas.EndingOf(s.cfg.Router.Decider(), author.Principal.Tenure) == runas.Stopped
 }
 
 // redirects reports whether a proposal changes where a channel sends, or who can read it on the way.
@@ -58,7 +74,11 @@ func redirects(p *controller.Proposal) bool {
 // readerOf returns the rights that limit what a remote channel may carry, or an error if it has
 // stopped. It returns nil for any other channel.
 func (s *Service) readerOf(c *tree.Context) (*reader, error) {
-	author, err := runas.Parse(c.SettingNamed(runas.SettingPrincipal).Text())
+	if s.isDismissed(c) {
+		return nil, model.Errorf(model.KindDenied, "it was stopped with all that its author has saved; set its address again to become its author")
+	}
+
+	author, err := runas.ParseWatcher(c.SettingNamed(runas.SettingPrincipal).Text())
 	if err != nil || author.Principal.Link == "" {
 		return nil, nil //nolint:nilnil,nilerr // it has no author, or a local one
 	}
@@ -70,17 +90,20 @@ func (s *Service) readerOf(c *tree.Context) (*reader, error) {
 	return &reader{decider, author.Principal}, nil
 }
 
-// reviewRemote stops and starts the remote channels when rights have changed. It reports whether
-// there are any.
+// reviewRemote stops and starts channels when their authors' rights have changed. It reports whether
+// there are remote ones.
 func (d *dispatcher) reviewRemote(ctx context.Context) (exist bool) {
 	decider := d.cfg.Router.Decider()
 	for path, b := range d.channels {
 		exist = exist || b.remote
-		if !b.remote || b.reviewed == decider {
+		if b.reviewed == decider {
 			continue
 		}
 
 		b.reviewed = decider
+		if !b.remote && b.dismissed == d.isDismissed(&b.context) {
+			continue
+		}
 		if current, _ := d.readerOf(&b.context); current != nil && b.reader != nil {
 			b.reader = current
 			continue

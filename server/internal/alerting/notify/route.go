@@ -66,7 +66,7 @@ func newRoute(path string, get settings) (*route, error) {
 
 	var err error
 	if text := get(runas.SettingPrincipal).Text(); text != "" {
-		if r.author, err = runas.Parse(text); err != nil {
+		if r.author, err = runas.ParseWatcher(text); err != nil {
 			return nil, invalid.In(runas.SettingPrincipal, err)
 		}
 	}

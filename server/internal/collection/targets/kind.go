@@ -36,7 +36,7 @@ var schema = model.Schema{
 	Kind: Kind, Description: "Prometheus scrape targets from static lists, files or HTTP service discovery. Each becomes a device below it.",
 	Traits: model.Traits{
 		Status: model.ByServiceState, Sends: model.SendsNothing, Stops: "its targets are no longer monitored",
-		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed,
+		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed, Watches: true,
 		Summaries: []string{"detail"}, Counts: func(kind *model.Schema) bool { return kind.Kind == prometheus.Kind },
 	},
 	Form: model.Form{

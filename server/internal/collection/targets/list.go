@@ -82,7 +82,7 @@ func (l *list) syncDevices(ctx context.Context, c *tree.Context) (problems []str
 	if err != nil {
 		return nil, err
 	}
-	author, err := runas.Parse(s[runas.SettingPrincipal].Text())
+	author, err := runas.ParseWatcher(s[runas.SettingPrincipal].Text())
 	if err != nil || !author.Present(l.Tree, l.Router.Decider(), l.path, Kind) {
 		return nil, errors.New("its author " + s[runas.SettingAuthor].Text() + " is gone or may not see it: change a setting to become the author")
 	}

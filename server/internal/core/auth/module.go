@@ -36,6 +36,8 @@ type Config struct {
 	Grants func() map[string]*access.Grant
 	// Authors returns the restrictions of other nodes' users who have saved something here. Optional.
 	Authors func() map[access.AuthorKey]*access.Restriction
+	// Tenures says, for each new authorizer, which authors have left. Optional.
+	Tenures func(*access.Decider) access.Tenures
 }
 
 // New makes the module. Nothing is read from the tree before the first request.
@@ -43,7 +45,7 @@ func New(cfg Config) *Auth {
 	a := &Auth{
 		Policies: &Policies{
 			node: cfg.Name, Tree: cfg.Tree, Subjects: cfg.Subjects, log: cfg.Log.Named("access"), Grants: cfg.Grants,
-			authors: cfg.Authors, syncObservers: cfg.Commits.Tell,
+			authors: cfg.Authors, tenures: cfg.Tenures, syncObservers: cfg.Commits.Tell,
 		},
 		Sessions: NewSessions(cfg.Name, cfg.Reached, cfg.Tree, cfg.Store, cfg.Audit),
 		Tokens: &Tokens{

@@ -21,6 +21,7 @@ type Policies struct {
 	Subjects      access.Subjects
 	Grants        func() map[string]*access.Grant
 	authors       func() map[access.AuthorKey]*access.Restriction
+	tenures       func(*access.Decider) access.Tenures
 	syncObservers func() // brings all observers of the tree up to date, including Policies
 	log           hclog.Logger
 
@@ -52,6 +53,9 @@ func (p *Policies) Decider() *access.Decider {
 		return made.Decider
 	}
 	decider := p.deciderOf(p.read())
+	if p.tenures != nil {
+		decider = decider.WithTenures(p.tenures(decider))
+	}
 	p.current.Store(&versionedDecider{decider, changes})
 	return decider
 }
@@ -128,7 +132,7 @@ func (p *Policies) For(view controller.View, who access.Principal) *access.Decid
 			p.addPerson(&cfg, &c, roles, rotaRules(view))
 		}
 	}
-	return p.deciderOf(cfg)
+	return p.deciderOf(cfg).WithTenures(p.Decider().Tenures())
 }
 
 // policyOf builds a user's policy from their own rules, their roles and, if one of those has a

@@ -13,6 +13,16 @@ var columns = []model.Column{
 	{Name: "release", Type: model.TypeString}, {Name: "since", Type: model.TypeTime}, {Name: "program", Type: model.TypeString},
 }
 
+// Running returns the release that a node runs, given its SystemVariable, or zero.
+func Running(versions model.Value) Release {
+	t := versions.Table()
+	if t == nil || len(t.Rows) == 0 || len(t.Columns) == 0 {
+		return 0
+	}
+	running, _ := Parse(t.Rows[len(t.Rows)-1][0].Text())
+	return running
+}
+
 // Value returns the value of SystemVariable.
 func (h History) Value() model.Value {
 	t := &model.Table{Columns: columns}

@@ -115,7 +115,10 @@ func (r *Router) checkProposal(ctx context.Context, kind *controller.Kind, p *co
 		p.Rights = r.policies.Decider()
 	}
 	kind.Supply(p)
-	return kind.Controller.Check(ctx, p)
+	if err := kind.Controller.Check(ctx, p); err != nil {
+		return err
+	}
+	return runas.SignKept(p, &r.Kinds.Declared(p.Schema.Kind).Traits)
 }
 
 // proposal returns a proposal against the router's view of the tree, which is staged in a batch.

@@ -41,6 +41,7 @@ func (b *batch) commitMove(ctx context.Context) (Response, error) {
 		return Response{}, err
 	}
 
+	b.moveKeptRights(ctx)
 	b.runDone()
 	f.announceLosses(ctx)
 	return Response{Revision: result.Revision, Results: results, Mirrored: true, Change: result.Change}, nil
@@ -91,6 +92,7 @@ func (b *batch) rewriteAfterMove(ctx context.Context) []references.Note {
 		return f.notes
 	}
 
+	b.moveKeptRights(ctx)
 	cancel := f.anticipate()
 	if err := f.commit(ctx); err != nil {
 		cancel()
@@ -100,6 +102,10 @@ func (b *batch) rewriteAfterMove(ctx context.Context) []references.Note {
 	}
 	f.announceLosses(ctx)
 	return f.notes
+}
+
+func (b *batch) moveKeptRights(ctx context.Context) {
+	b.base.authors.FollowMove(context.WithoutCancel(ctx), runas.Move{Rewrite: b.moved.Rewrite, KeepsOld: b.moved.Lingers || b.moved.LeavesPast})
 }
 
 // anticipate keeps the alerts and incidents hidden that a rewritten access rule or export has hidden by the old path.

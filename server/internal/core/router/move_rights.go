@@ -28,8 +28,8 @@ func (f *rewriter) compareRights(c *tree.Context) {
 		}
 	}
 
-	author, err := runas.Parse(c.SettingNamed(runas.SettingPrincipal).Text())
-	if err != nil || author.Principal.Link != "" {
+	author, err := runas.AuthorOf(f.base.Kinds, c)
+	if err != nil || author.Principal.Link != "" || f.base.Decider().Keeps(author.Principal) { // kept rights follow every move
 		return
 	}
 	if f.compareVisibility(c, author.Principal) || !f.rewritten[c.Path] {

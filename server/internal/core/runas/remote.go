@@ -43,6 +43,9 @@ type Config struct {
 // through it. They are records rather than settings, because they name what is hidden, and change
 // with the user's rights rather than with the definition. DESIGN.md describes how they stay current.
 type Remote struct {
+	// Accounts has the last rights of this node's own users.
+	Accounts *Accounts
+
 	cfg    Config
 	stored atomic.Pointer[map[access.AuthorKey]*linkv1.Restriction] // replaced, never changed
 
@@ -52,18 +55,25 @@ type Remote struct {
 
 // NewRemote returns an empty Remote. Load must be called before anything runs.
 func NewRemote(cfg Config) *Remote {
-	r := &Remote{cfg: cfg, used: map[access.AuthorKey]time.Time{}}
+	r := &Remote{Accounts: newAccounts(cfg), cfg: cfg, used: map[access.AuthorKey]time.Time{}}
 	r.stored.Store(&map[access.AuthorKey]*linkv1.Restriction{})
 	return r
 }
 
-// Module registers the health check and the removal of unused restrictions.
+// Module registers the health check, the removal of unused restrictions, and the storing of accounts.
 func (r *Remote) Module() controller.Module {
-	return controller.Module{Name: "authors", Checks: r.review, Tasks: []controller.Task{{Name: "authors", Run: r.run}}}
+	return controller.Module{
+		Name: "authors", Checks: r.review, Observe: r.Accounts.observe,
+		Tasks: []controller.Task{{Name: "authors", Run: r.run}, {Name: "accounts", Run: r.Accounts.run}},
+	}
 }
 
-// Load reads the stored restrictions. The author of a damaged one has no rights.
+// Load reads the accounts and the stored restrictions. The author of a damaged one has no rights.
 func (r *Remote) Load(ctx context.Context) error {
+	if err := r.Accounts.load(ctx); err != nil {
+		return err
+	}
+
 	all := map[access.AuthorKey]*linkv1.Restriction{}
 	defer r.stored.Store(&all)
 
@@ -142,7 +152,7 @@ func (r *Remote) fits(key access.AuthorKey, wire *linkv1.Restriction) bool {
 }
 
 func (r *Remote) put(ctx context.Context, key access.AuthorKey, wire *linkv1.Restriction) error {
-	if before := r.All()[key]; before != nil && bytes.Equal(before.GetRights(), wire.GetRights()) {
+	if before := r.All()[key]; before != nil && SameRights(before, wire) && bytes.Equal(before.GetTenure(), wire.GetTenure()) {
 		return nil
 	}
 	if !r.fits(key, wire) {

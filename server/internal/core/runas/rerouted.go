@@ -12,7 +12,9 @@ import (
 )
 
 // Encode returns a principal in the form that Parse reads, for work that goes on after its request.
-func Encode(t controller.View, who access.Principal) string { return storedOf(t, who).encode() }
+func Encode(t controller.View, d *access.Decider, who access.Principal) string {
+	return storedOf(signed(t, d, who)).encode()
+}
 
 // Identify returns the principals in a provider's tickets, encoded, by their opaque names.
 func (r *Remote) Identify(held []*linkv1.Restriction, by Provider) map[string]string {
@@ -20,7 +22,9 @@ func (r *Remote) Identify(held []*linkv1.Restriction, by Provider) map[string]st
 	for _, restriction := range held[:min(len(held), MaxPerLink)] {
 		if plain, err := r.cfg.Sealer.Open(restriction.GetTicket(), model.ContextID{}, by.purpose()); err == nil {
 			identity, _, _ := bytes.Cut(plain, []byte("\n"))
-			authors[r.cfg.Sealer.Name("author "+string(identity))] = string(identity)
+			if a, err := Parse(string(identity)); err == nil {
+				authors[r.nameOf(a.Principal)] = string(identity)
+			}
 		}
 	}
 	return authors

@@ -10,6 +10,10 @@ import (
 	"banyan/tree"
 )
 
+const kindRoute = "route"
+
+func disabled(c *tree.Context) bool { return c.SettingNamed(settingEnabled).Equal(model.Bool(false)) }
+
 // definition is an own context that a user of another node has saved.
 type definition struct {
 	tree.Context
@@ -51,13 +55,18 @@ func (r *Remote) review(_ context.Context, by access.Principal) (found []doctor.
 	return append(found, r.orphans(decider, by)...)
 }
 
+// isOwnChannel reports whether a context is a channel that sends regardless of its author's rights.
+func (r *Remote) isOwnChannel(c *tree.Context, a *Author) bool {
+	return a.Principal.Link == "" && r.cfg.Kinds.Declared(c.Schema.Kind).Traits.Sends == model.SendsNotifications
+}
+
 // orphans lists the definitions that have stopped because their author is gone or may no longer see
 // them.
 func (r *Remote) orphans(decider *access.Decider, by access.Principal) (found []doctor.Finding) {
 	for _, c := range r.authored() {
 		idle := c.Schema.Kind == access.KindMaintenance || c.Schema.Kind == kindRoute || disabled(&c) // those two have checks of their own
-		a, err := Parse(c.SettingNamed(SettingPrincipal).Text())
-		if err != nil || idle || !controller.Sees(decider, by, &c) {
+		a, err := AuthorOf(r.cfg.Kinds, &c)
+		if err != nil || idle || r.isOwnChannel(&c, a) || !controller.Sees(decider, by, &c) {
 			continue
 		}
 		if !a.Present(r.cfg.Tree, decider, c.Path, c.Schema.Kind) {

@@ -9,15 +9,14 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
-	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/runas"
 	"banyan/tree"
 )
 
 // planTakeovers plans to save again, under the assignment's author, the definitions that match the
-// assignment but whose own author has lost the right to them. Otherwise they would stay stopped at
-// every site after that user has left.
+// assignment but whose own author has lost the right to them. Otherwise they would keep that user's
+// last rights, or stay stopped, at every site.
 func (f *Fleet) planTakeovers(a *assignment, contexts map[model.Path]tree.Context, p *plan) {
 	var batch []router.Edit
 	for _, path := range slices.SortedFunc(maps.Keys(contexts), model.Path.Compare) {
@@ -27,16 +26,7 @@ func (f *Fleet) planTakeovers(a *assignment, contexts map[model.Path]tree.Contex
 			continue
 		}
 
-		edit := router.Edit{Op: controller.OpSet, Path: c.Path, Expected: c.Version}
-		implied := f.cfg.Kinds[entity.Kind].Implied
-		for i, v := range c.Settings {
-			d := &c.Schema.Settings[i]
-			given := !v.IsNone() && !d.Secret && !d.Local
-			if given && (implied == nil || !implied(&c, d.Name)) {
-				edit.Settings = append(edit.Settings, model.Argument{Name: d.Name, Value: v})
-			}
-		}
-		if len(edit.Settings) > 0 {
+		if edit := router.Resave(f.cfg.Kinds, &c); len(edit.Settings) > 0 {
 			batch = append(batch, edit)
 			p.changes = append(p.changes, change{entity: entity, text: fmt.Sprintf("@@ change %s @@\n+author: %s\n", path, a.author.Principal.Chain)})
 		}

@@ -1,7 +1,6 @@
 package links
 
 import (
-	"bytes"
 	"context"
 	"maps"
 	"slices"
@@ -144,7 +143,7 @@ func (r *renewals) renew(ctx context.Context, link string, stored []*linkv1.Rest
 	for _, held := range stored {
 		current := r.links.Config.Authors.Renew(ctx, held, provider)
 		all = append(all, current)
-		if !bytes.Equal(current.GetRights(), held.GetRights()) {
+		if !runas.SameRights(current, held) {
 			changed = append(changed, current)
 		}
 	}

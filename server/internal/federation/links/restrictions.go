@@ -2,6 +2,7 @@ package links
 
 import (
 	"context"
+	"encoding/json"
 
 	"banyan/access"
 	"banyan/model"
@@ -15,6 +16,8 @@ import (
 
 // maxRestrictionBytes limits a restriction together with its ticket, which grows with each hop.
 const maxRestrictionBytes = 4 * access.MaxRestrictionBytes
+
+const maxTenureBytes = 512
 
 // providerOf describes the provider of a link. It reads the mounts' settings, since a running mount
 // is absent for a moment when it moves.
@@ -47,8 +50,11 @@ func (l *Links) restrict(who *access.Principal, wire *linkv1.Restriction) (err e
 	if err := checkRestriction(wire); err != nil {
 		return err
 	}
-	if who.Restriction, err = l.restrictionOf(who.Link, wire); err != nil {
+	if who.Restriction, err = l.restrictionOf(who.Link, wire.GetRights()); err != nil {
 		return err
+	}
+	if tenure := wire.GetTenure(); len(tenure) > 0 && json.Unmarshal(tenure, &who.Tenure) != nil {
+		return model.Errorf(model.KindInvalid, "the caller's tenure cannot be read")
 	}
 	who.Author = wire.GetAuthor()
 	who.Received, err = protobuf.Marshal(wire)
@@ -59,14 +65,17 @@ func checkRestriction(wire *linkv1.Restriction) error {
 	if size := protobuf.Size(wire); size > maxRestrictionBytes {
 		return model.Errorf(model.KindInvalid, "the caller's restriction has %d bytes, at most %d are allowed", size, maxRestrictionBytes)
 	}
+	if size := len(wire.GetTenure()); size > maxTenureBytes {
+		return model.Errorf(model.KindInvalid, "the caller's tenure has %d bytes, at most %d are allowed", size, maxTenureBytes)
+	}
 	if model.CheckSegment(wire.GetAuthor()) != nil {
 		return model.Errorf(model.KindInvalid, "the caller's restriction names no author")
 	}
 	return nil
 }
 
-func (l *Links) restrictionOf(link string, wire *linkv1.Restriction) (*access.Restriction, error) {
-	return access.ParseRestriction(wire.GetRights(), func(name string) (string, model.Path, bool) {
+func (l *Links) restrictionOf(link string, rights []byte) (*access.Restriction, error) {
+	return access.ParseRestriction(rights, func(name string) (string, model.Path, bool) {
 		export, found := ExportFor(l.Tree, link, name)
 		if !found {
 			return "", model.Root, false
@@ -81,8 +90,12 @@ func (l *Links) restrictionOf(link string, wire *linkv1.Restriction) (*access.Re
 func (l *Links) Restrictions() map[access.AuthorKey]*access.Restriction {
 	all := map[access.AuthorKey]*access.Restriction{}
 	for key, wire := range l.Config.Authors.All() {
-		if restriction, err := l.restrictionOf(key.Link, wire); err == nil {
+		if restriction, err := l.restrictionOf(key.Link, wire.GetRights()); err == nil {
 			all[key] = restriction
+		}
+		if kept, err := l.restrictionOf(key.Link, wire.GetKept()); err == nil {
+			key.Kept = true
+			all[key] = kept
 		}
 	}
 	return all

@@ -33,7 +33,7 @@ func (s *Service) start(ctx context.Context, by access.Principal, args controlle
 	}
 
 	r, err := newRollout(order{
-		Signed: signedOf(args), ID: rand.Text(), Author: runas.Encode(s.Tree, by),
+		Signed: signedOf(args), ID: rand.Text(), Author: runas.Encode(s.Tree, s.Router.Decider(), by),
 		Sites: cmp.Or(args["sites"].Text(), "/**"), Tags: args["site_tags"].Text(), First: int(first),
 	})
 	if err != nil {

@@ -73,7 +73,7 @@ func schema(kind, description string, form model.Form, own ...model.Setting) mod
 		Kind: kind, Description: description, Settings: slices.Concat(own, []model.Setting{zone, logo}, delivery),
 		Traits: model.Traits{
 			Status: model.ByServiceState, Sends: model.SendsReports, Stops: "it is no longer made on its schedule",
-			Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed, Quoting: []string{"detail"},
+			Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed, Watches: true, Quoting: []string{"detail"},
 		},
 		Form: slices.Concat(form, deliveryForm),
 		Variables: []model.Variable{

@@ -20,7 +20,7 @@ import (
 
 // authorOf returns the user who last changed a report, and with whose current rights it is mailed.
 func (s *Service) authorOf(c *tree.Context) (access.Principal, error) {
-	a, err := runas.Parse(c.SettingNamed(runas.SettingPrincipal).Text())
+	a, err := runas.ParseWatcher(c.SettingNamed(runas.SettingPrincipal).Text())
 	if err != nil || !a.Present(s.cfg.Tree, s.cfg.Router.Decider(), c.Path, c.Schema.Kind) {
 		return access.Principal{}, &model.Error{
 			Kind: model.KindDenied, Detail: runas.Gone, Remedy: "set one of its settings again to take it over",

@@ -47,7 +47,7 @@ var pageSchema = model.Schema{
 	Kind: kindPage, Description: "A public page with the state and uptime of chosen services. It is off until it is published.",
 	Traits: model.Traits{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "the page goes offline",
-		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: notUndone,
+		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: notUndone, Watches: true,
 	},
 	Form: model.Form{
 		{Setting: settingTitle, Basic: true},

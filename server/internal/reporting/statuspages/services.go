@@ -129,7 +129,7 @@ func (s *visibleService) key() string {
 
 // authorOf returns the author of a page. The author of a tenant's page is scoped to the tenant.
 func (s *Service) authorOf(page *tree.Context) (who access.Principal, present bool) {
-	author, err := runas.Parse(page.SettingNamed(runas.SettingPrincipal).Text())
+	author, err := runas.ParseWatcher(page.SettingNamed(runas.SettingPrincipal).Text())
 	if err != nil {
 		return who, false
 	}

@@ -92,7 +92,7 @@ func (m *desks) Check(ctx context.Context, p *controller.Proposal) error {
 
 // open returns a stored desk, ready to run.
 func (m *desks) open(ctx context.Context, c *tree.Context) (*ticketsync.Config, *runas.Author, error) {
-	author, err := runas.Parse(c.SettingNamed(runas.SettingPrincipal).Text())
+	author, err := runas.ParseWatcher(c.SettingNamed(runas.SettingPrincipal).Text())
 	if err != nil {
 		return nil, nil, fmt.Errorf("reading the author: %w", err)
 	}

@@ -37,7 +37,7 @@ var schema = model.Schema{
 	Kind: kindDesk, Description: "Keeps one ticket for each incident in ServiceNow, Jira Service Management, Zammad or Redmine, and reads its changes back.",
 	Traits: model.Traits{
 		Status: model.ByServiceState, Sends: model.SendsData, Stops: "its tickets are no longer opened or updated",
-		Tenants: model.Refused, Displays: model.ShowsState, Undo: model.Allowed, Alerting: true,
+		Tenants: model.Refused, Displays: model.ShowsState, Undo: model.Allowed, Watches: true, Alerting: true,
 	},
 	Form: model.Form{
 		{Setting: "preset", Basic: true, Choices: []string{"servicenow", "jira", "zammad", "redmine"}},

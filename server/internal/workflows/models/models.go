@@ -36,7 +36,7 @@ var schema = model.Schema{
 	Kind: kind, Description: "Computes variables from other variables, own or mounted.",
 	Traits: model.Traits{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "its variables are no longer computed",
-		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed, Watches: true,
 	},
 	Form: model.Form{
 		{Setting: "formulas", Basic: true, Syntax: model.SyntaxLines, Example: `power [kW] = sum(values("/devices/*:power"))`},

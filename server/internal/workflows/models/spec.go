@@ -54,7 +54,7 @@ func (m *Models) specOf(path model.Path, get func(string) model.Value) (*spec, e
 		return s, &model.Error{Kind: model.KindInvalid, Name: settingInterval, Detail: "the interval is out of range", Remedy: "use 100ms to 24h"}
 	}
 	var err error
-	if s.author, err = runas.Parse(get(runas.SettingPrincipal).Text()); err != nil {
+	if s.author, err = runas.ParseWatcher(get(runas.SettingPrincipal).Text()); err != nil {
 		return s, err
 	}
 	if s.records, err = m.recordsOf(get); err != nil || s.records != nil {

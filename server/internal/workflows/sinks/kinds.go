@@ -83,7 +83,7 @@ func schemaOf(kind, description string, form model.Form, own ...[]model.Setting)
 	schema := model.Schema{Kind: kind, Description: description, Variables: variables, Settings: slices.Concat(slices.Concat(own...), commonSettings, runas.Settings)}
 	schema.Traits = model.Traits{
 		Status: model.ByServiceState, Sends: model.SendsData, Stops: "its records are no longer sent",
-		Tenants: model.Refused, Displays: model.ShowsState, Undo: model.Allowed,
+		Tenants: model.Refused, Displays: model.ShowsState, Undo: model.Allowed, Watches: true,
 	}
 	schema.Form = slices.Concat(form, commonForm)
 	if kind != kindParquet { // files refuse no record

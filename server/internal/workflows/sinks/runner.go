@@ -118,7 +118,7 @@ func (r *runner) configure(ctx context.Context) (err error) {
 	if !r.context.SettingNamed("enabled").Bool() {
 		return errPaused
 	}
-	if r.author, err = runas.Parse(r.context.SettingNamed(runas.SettingPrincipal).Text()); err != nil {
+	if r.author, err = runas.ParseWatcher(r.context.SettingNamed(runas.SettingPrincipal).Text()); err != nil {
 		return err
 	}
 	var get settings

@@ -22,6 +22,7 @@ const (
 	NotStored       = "alerts-not-stored" // holds the alerts about nodes below that cannot store their own
 	SenderProblem   = "sender-problem"    // holds the alerts about senders that lose data, or soon will
 	BlindLimit      = "blind-limit"       // holds the alerts about limits that can no longer be judged
+	AuthorLeft      = "author-left"       // holds the alerts about the definitions of users who have left
 )
 
 // BlindLimitPath is where a node has BlindLimit. Each tenant has one below its own folder too.
@@ -40,6 +41,9 @@ const UpgradeFailed = "upgrade-failed"
 // rolloutHeld is the definition for a staged assignment that waits for a user's decision.
 const rolloutHeld = "rollout-held"
 
+// definitionFailing is the definition for alert definitions and models that cannot be evaluated.
+const definitionFailing = "definition-failing"
+
 // Definitions for a node that is short of memory, and for one that was killed for it.
 const (
 	memoryLow   = "node-memory-low"
@@ -49,7 +53,7 @@ const (
 // Received reports whether a definition gets its alerts, including their texts, from another module
 // instead of evaluating a condition.
 func Received(name string) bool {
-	return slices.Contains([]string{External, IncidentWaiting, DeviceAlarm, NotStored, SenderProblem, BlindLimit}, name)
+	return slices.Contains([]string{External, IncidentWaiting, DeviceAlarm, NotStored, SenderProblem, BlindLimit, AuthorLeft}, name)
 }
 
 // linkDown is true for a link that should be up and is not. It excludes intended states such as
@@ -68,7 +72,9 @@ var (
 
 // Kinds lists, by built-in definition, the only kinds for which its condition can hold. Other
 // contexts need not be watched.
-var Kinds = map[string][]string{"channel-failing": channelKinds, "route-failing": {"route"}, "report-failing": reportKinds}
+var Kinds = map[string][]string{
+	"channel-failing": channelKinds, "route-failing": {"route"}, "report-failing": reportKinds, definitionFailing: {"alert", "model"},
+}
 
 // Definitions are the definitions that every node has. They apply only to the node's own contexts,
 // since a mounted node raises these alerts itself. Their delays outlast a restart of the peer.
@@ -186,8 +192,8 @@ var Definitions = map[string]map[string]model.Value{
 		"watch": model.String("/events:lost, /events/alerts:lost"), "when": model.String("value > previous"), "clear": model.String("false"),
 		"message": model.String("events were dropped before they reached {node}: {value} in total"), "clear_after": model.Duration(time.Hour),
 	},
-	"definition-failing": {
-		"watch": model.String("/alerts/**:problem, /models/**:problem"), "when": model.String(`value != ""`),
+	definitionFailing: {
+		"watch": model.String("/**:problem"), "when": model.String(`kind in ["alert", "model"] && value != ""`),
 		"message": model.String("{path} cannot be evaluated: {value}"), "delay": model.Duration(time.Minute), "close_after": model.Duration(0),
 	},
 	"channel-failing": {
@@ -242,11 +248,12 @@ var Definitions = map[string]map[string]model.Value{
 		"when":     model.String(`!(name in ["incident_end", "incident_revoked", "gap"]) && !(name == "state" && path == "/events")`),
 		"severity": model.String("event"), "by": model.String("path,source,message"), "clear_after": model.Duration(time.Hour),
 	},
-	// The log and the condition of these five are not used. They make them valid for older releases.
+	// The log and the condition of these six are not used. They make them valid for older releases.
 	DeviceAlarm:     {"log": model.String("alert"), "when": model.String("false")},
 	NotStored:       {"log": model.String("alert"), "when": model.String("false"), "severity": model.String("critical")},
 	SenderProblem:   {"log": model.String("alert"), "when": model.String("false"), "close_after": model.Duration(0)},
 	BlindLimit:      {"log": model.String("alert"), "when": model.String("false"), "close_after": model.Duration(0), "severity": model.String("error")},
+	AuthorLeft:      {"log": model.String("alert"), "when": model.String("false"), "close_after": model.Duration(0)},
 	IncidentWaiting: {"log": model.String("alert"), "when": model.String("false"), "close_after": model.Duration(0)},
 	"incident-policy-failing": {
 		"watch": model.String("/incident-policies/**:problem"), "when": model.String(`kind == "incident-policy" && value != ""`),

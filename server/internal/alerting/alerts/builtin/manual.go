@@ -34,7 +34,7 @@ var RaisedWhen = map[string]string{
 	"sink-set-aside":      "A sink holds [records that its destination refuses](sinks.md#refused-records).",
 	"clock-skew":          "A provider's [clock](clocks.md) differs by more than 30 s.",
 	"events-lost":         "A provider dropped events before they were copied.",
-	"definition-failing":  "A definition below `/alerts` or a [model](models.md) below `/models` cannot be evaluated.",
+	definitionFailing:     "An alert definition or a [model](models.md) cannot be evaluated, also in a tenant.",
 	"channel-failing":     "A [channel or heartbeat](notifications.md) cannot deliver.",
 	"desk-failing":        "A [service desk](service-desks.md#when-it-fails) cannot create or update a ticket.",
 	"sso-failing":         "An OpenID Connect provider [cannot be asked about its users](sign-in.md#when-someone-leaves).",
@@ -43,6 +43,7 @@ var RaisedWhen = map[string]string{
 	"pagerduty-failing":   "[Acknowledgements](service-desks.md#acknowledging-in-pagerduty) do not come back from PagerDuty.",
 	"route-failing":       "A route names a channel that is gone, has only disabled ones, or can match no alert.",
 	"nobody-on-call":      "A [rota](on-call.md) has no user on call who can be notified.",
+	AuthorLeft:            "A user [has left](leavers.md) or lost a role, or a token was revoked, and nobody has reviewed what they had saved.",
 	"author-lost": "A maintenance window, a scheduled report or a task with a trigger cannot act, " +
 		"because its author is gone or has lost the rights. Or a published status page has lost a device.",
 	"report-failing": "A [scheduled report](reports.md#retries-and-expiry) is not stored, or has not reached a recipient.",

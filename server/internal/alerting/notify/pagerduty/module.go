@@ -150,7 +150,7 @@ func (m *module) clientOf(ctx context.Context, c *tree.Context) (*client, error)
 // poll applies PagerDuty's acknowledgements and their lapses, with the rights of the channel's
 // author.
 func (m *module) poll(ctx context.Context, c *tree.Context, from *client) error {
-	author, err := runas.Parse(c.SettingNamed(runas.SettingPrincipal).Text())
+	author, err := runas.ParseWatcher(c.SettingNamed(runas.SettingPrincipal).Text())
 	if err != nil || !author.Present(m.Tree, m.Router.Decider(), c.Path, kindWebhook) {
 		return errors.New(runas.Gone + "; set " + SettingURL + " again to become the author")
 	}

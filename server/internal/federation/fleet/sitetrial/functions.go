@@ -157,7 +157,7 @@ func (t *Trials) parse(by access.Principal, given controller.Arguments) (*record
 	if err != nil {
 		return nil, nil, err
 	}
-	signed := &controller.Proposal{By: by, Tree: t.cfg.Tree}
+	signed := &controller.Proposal{By: by, Tree: t.cfg.Tree, Rights: t.cfg.Router.Decider()}
 	if err := runas.Sign(signed); err != nil {
 		return nil, nil, err
 	}

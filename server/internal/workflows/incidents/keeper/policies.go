@@ -68,7 +68,7 @@ func (k *Keeper) prepare(r *activePolicy) error {
 		return err
 	}
 	authorizer := k.Router.Decider()
-	author, err := runas.Parse(r.context.SettingNamed(runas.SettingPrincipal).Text())
+	author, err := runas.ParseWatcher(r.context.SettingNamed(runas.SettingPrincipal).Text())
 	if err != nil || !author.Present(k.Tree, authorizer, r.context.Path, policy.Kind) {
 		return errors.New(runas.Gone)
 	}

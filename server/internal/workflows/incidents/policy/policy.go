@@ -28,7 +28,7 @@ var Schema = model.Schema{
 	Kind: Kind, Description: "Opens incidents for alerts, and groups those that belong together.",
 	Traits: model.Traits{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "its incidents are no longer opened",
-		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed, Alerting: true,
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed, Watches: true, Alerting: true,
 	},
 	Form: form,
 	Settings: append([]model.Setting{

@@ -1,0 +1,59 @@
+package runas
+
+import (
+	"context"
+	"slices"
+
+	"banyan/access"
+	"banyan/model"
+)
+
+// Move is a change of paths, which the rights that are kept here follow. They then go on granting and
+// hiding the same contexts.
+type Move struct {
+	// Rewrite returns the new text of a pattern.
+	Rewrite func(string) string
+	// KeepsOld means that something stays at the old path, so that rules must cover both.
+	KeepsOld bool
+}
+
+// FollowMove applies a move that has been made.
+func (r *Remote) FollowMove(ctx context.Context, m Move) {
+	if err := r.Accounts.followMove(ctx, m); err != nil {
+		r.cfg.Log.Warn("kept rights have followed a move, but could not be stored", "error", err)
+	}
+}
+
+func (a *Accounts) followMove(ctx context.Context, m Move) error {
+	return a.edit(ctx, func(next *account) (changed bool) {
+		for i, t := range next.Terms {
+			if moved := m.rules(t.Rules); t.Ended && !slices.EqualFunc(moved, t.Rules, sameRule) {
+				next.Terms[i].Rules, changed = moved, true
+			}
+		}
+		return changed
+	})
+}
+
+func (m Move) rules(rules []access.Rule) (moved []access.Rule) {
+	for _, rule := range rules {
+		for _, rule.Pattern = range m.patterns(rule.Pattern) {
+			if !slices.ContainsFunc(moved, func(earlier access.Rule) bool { return sameRule(earlier, rule) }) {
+				moved = append(moved, rule)
+			}
+		}
+	}
+	return moved
+}
+
+// patterns returns what takes the place of a pattern.
+func (m Move) patterns(p model.Pattern) []model.Pattern {
+	moved, err := model.ParsePattern(m.Rewrite(p.String()))
+	switch {
+	case err != nil, moved.Equal(p):
+		return []model.Pattern{p}
+	case m.KeepsOld:
+		return []model.Pattern{moved, p}
+	}
+	return []model.Pattern{moved}
+}
