@@ -34,14 +34,18 @@ func (b *batch) commitMove(ctx context.Context) (Response, error) {
 			b.changes[i] = move
 		}
 	}
+	saved, err := b.base.authors.MoveSaved(ctx, b.ofRights())
+	if err != nil {
+		return Response{}, err
+	}
 	cancel := f.anticipate()
-	result, err := b.base.commitRequest(ctx, b.who, b.q, slices.Concat(f.changes, b.changes), recordedResult(results, nil, nil, false))
+	result, err := b.base.commitRequest(ctx, b.who, b.q, slices.Concat(f.changes, saved, b.changes), recordedResult(results, nil, nil, false))
 	if err != nil {
 		cancel()
 		return Response{}, err
 	}
 
-	b.moveKeptRights(ctx)
+	b.base.authors.FollowMove(context.WithoutCancel(ctx), b.ofRights())
 	b.runDone()
 	f.announceLosses(ctx)
 	return Response{Revision: result.Revision, Results: results, Mirrored: true, Change: result.Change}, nil
@@ -92,7 +96,7 @@ func (b *batch) rewriteAfterMove(ctx context.Context) []references.Note {
 		return f.notes
 	}
 
-	b.moveKeptRights(ctx)
+	b.base.authors.FollowMove(context.WithoutCancel(ctx), b.ofRights())
 	cancel := f.anticipate()
 	if err := f.commit(ctx); err != nil {
 		cancel()
@@ -104,8 +108,9 @@ func (b *batch) rewriteAfterMove(ctx context.Context) []references.Note {
 	return f.notes
 }
 
-func (b *batch) moveKeptRights(ctx context.Context) {
-	b.base.authors.FollowMove(context.WithoutCancel(ctx), runas.Move{Rewrite: b.moved.Rewrite, KeepsOld: b.moved.Lingers || b.moved.LeavesPast})
+// ofRights returns the move as kept and saved rights follow it.
+func (b *batch) ofRights() runas.Move {
+	return runas.Move{Rewrite: b.moved.Rewrite, KeepsOld: b.moved.Lingers || b.moved.LeavesPast}
 }
 
 // anticipate keeps the alerts and incidents hidden that a rewritten access rule or export has hidden by the old path.
@@ -119,12 +124,13 @@ func (f *rewriter) anticipate() (cancel func()) {
 
 // commit stores the rewritten settings, even if the caller has disconnected.
 func (f *rewriter) commit(ctx context.Context) error {
-	if len(f.changes) == 0 {
-		return nil
-	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), audit.RecordWait)
 	defer cancel()
-	_, err := f.base.commitRecorded(ctx, f.who, f.q, store.Commit{Time: model.TimeOf(f.base.Now()), Changes: f.changes, Conditions: f.q.Relied})
+	saved, err := f.base.authors.MoveSaved(ctx, f.ofRights())
+	if err != nil || len(f.changes)+len(saved) == 0 {
+		return err
+	}
+	_, err = f.base.commitRecorded(ctx, f.who, f.q, store.Commit{Time: model.TimeOf(f.base.Now()), Changes: slices.Concat(f.changes, saved), Conditions: f.q.Relied})
 	return err
 }
 
@@ -243,7 +249,7 @@ func (f *rewriter) mayRewrite(c *tree.Context, name string, form references.Form
 // controller would make the caller its author, and so give it the caller's rights.
 func (f *rewriter) validate(ctx context.Context, c *tree.Context, settings []model.Argument) ([]model.Argument, error) {
 	mustExist := slices.ContainsFunc(settings, func(a model.Argument) bool { return f.declared(c).Declared(a.Name).Means.Has(model.HoldsExistingPath) })
-	if len(settings) == 0 || runas.Has(c.Schema) || mustExist {
+	if len(settings) == 0 || runas.Signs(f.base.Kinds, c) || mustExist {
 		return settings, nil
 	}
 

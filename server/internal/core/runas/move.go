@@ -46,6 +46,18 @@ func (m Move) rules(rules []access.Rule) (moved []access.Rule) {
 	return moved
 }
 
+func (m Move) filter(f *access.Filter) {
+	f.Rules = m.rules(f.Rules)
+	if f.Export == nil {
+		return
+	}
+	var paths []model.Pattern
+	for _, p := range f.Export.Paths {
+		paths = append(paths, m.patterns(p)...)
+	}
+	f.Export.Paths = paths
+}
+
 // patterns returns what takes the place of a pattern.
 func (m Move) patterns(p model.Pattern) []model.Pattern {
 	moved, err := model.ParsePattern(m.Rewrite(p.String()))

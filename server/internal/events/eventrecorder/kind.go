@@ -98,6 +98,13 @@ func (eventLogs) Check(_ context.Context, p *controller.Proposal) error {
 	if v, given := p.Given(settingMaxBytes); given && v.Int64() != 0 && v.Int64() < 8<<20 {
 		return model.Errorf(model.KindInvalid, "%s must be at least 8388608 (8 MiB), or 0 for a quarter of the disk", settingMaxBytes)
 	}
+
+	for _, s := range p.Settings {
+		shortens := p.At != nil && EventsSchema.Declared(s.Name).Shortens(p.At.SettingNamed(s.Name), p.After(s.Name))
+		if shortens && !p.Rights.Covers(p.By, model.Everything, model.RightConfigure) {
+			return model.Errorf(model.KindDenied, "a lower %s deletes the events of all contexts, so it needs the right to configure /**", s.Name)
+		}
+	}
 	return nil
 }
 

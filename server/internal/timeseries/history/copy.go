@@ -1,7 +1,6 @@
 package history
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -54,7 +53,7 @@ type copyRules []copyRule
 // match returns the rule for a variable, or nil if it is not copied.
 func (rules copyRules) match(at model.Address) *copyRule {
 	for i := range rules {
-		if rules[i].matches(at) {
+		if rules[i].matches(at, "") {
 			return &rules[i]
 		}
 	}
@@ -63,16 +62,8 @@ func (rules copyRules) match(at model.Address) *copyRule {
 
 // copyController is the controller of the kind history-copy.
 type copyController struct {
-	controller.Passive
+	selectionController[copyRule]
 	history *History
-}
-
-func (copyController) Check(_ context.Context, p *controller.Proposal) error {
-	if p.Op == controller.OpRemove {
-		return nil
-	}
-	_, err := copyRuleOf(p.After)
-	return cmp.Or(checkPlace(p), err)
 }
 
 // Call runs resync, the only function.

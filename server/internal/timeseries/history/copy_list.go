@@ -4,6 +4,7 @@ import (
 	"iter"
 	"slices"
 
+	"banyan/access"
 	"banyan/model"
 	"banyan/tree"
 )
@@ -37,6 +38,12 @@ func (h *History) Copies(wanted func(*tree.Context) bool) (all Copies) {
 			continue
 		}
 
+		for _, rule := range *h.copies.Load() {
+			if rule.id == c.ID {
+				selected.rights = rule.rights
+			}
+		}
+
 		health := CopyCurrent
 		switch state := h.cfg.Variable(c.Path, "state").Text(); {
 		case state == stateFailing:
@@ -57,7 +64,8 @@ func (h *History) Copies(wanted func(*tree.Context) bool) (all Copies) {
 func (all Copies) Of(c *tree.Context) iter.Seq[*Copy] {
 	return func(yield func(*Copy) bool) {
 		first := slices.IndexFunc(all, func(covering Copy) bool {
-			return slices.ContainsFunc(covering.paths, func(p model.Pattern) bool { return p.Matches(c.Path) })
+			selected := slices.ContainsFunc(covering.paths, func(p model.Pattern) bool { return p.Matches(c.Path) })
+			return selected && covering.rights.Allows(access.Entity{Path: c.Path})
 		})
 		switch {
 		case first < 0:
@@ -71,7 +79,7 @@ func (all Copies) Of(c *tree.Context) iter.Seq[*Copy] {
 		for i := range c.Schema.Variables {
 			address := model.Address{Path: c.Path, Name: c.Schema.Variables[i].Name}
 			var covering *Copy
-			if at := slices.IndexFunc(all, func(c Copy) bool { return c.matches(address) }); at >= 0 {
+			if at := slices.IndexFunc(all, func(c Copy) bool { return c.matches(address, "") }); at >= 0 {
 				covering = &all[at]
 			}
 			if !yield(covering) {

@@ -2,6 +2,7 @@ package history
 
 import (
 	"context"
+	"maps"
 	"path/filepath"
 	"sync"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"banyan/internal/backoff"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/runas"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/server/internal/timeseries/history/archive/ship"
 	"banyan/tree"
@@ -46,7 +48,7 @@ func NewFollower(env controller.Env) *Follower {
 // Archive returns the storage.
 func (f *Follower) Archive() *archive.Archive { return f.archive }
 
-func followerSettings(configured map[model.ContextID]tree.Context) *archive.Settings {
+func followerSettings(configured map[model.ContextID]configuration) *archive.Settings {
 	settings, _ := settingsOf(configured)
 	settings.Reaches = func(model.Path) bool { return false }
 	return settings
@@ -60,23 +62,40 @@ func (f *Follower) Refresh(ctx context.Context) error {
 		return ctx.Err()
 	}
 	began, revision := time.Now(), f.env.Store.Revision()
-	own, err := f.env.Store.Own(ctx)
+	own, rights, err := f.read(ctx)
 	if err != nil {
 		return err
 	}
 	if len(own) == 0 {
 		return model.Errorf(model.KindUnavailable, "this member has yet to copy the node's settings")
 	}
-	f.apply(own)
+	f.apply(own, rights)
 	f.revision = revision
 	f.pausedUntil = time.Now().Add(min(refreshPauseFactor*time.Since(began), maxRefreshPause))
 	return nil
 }
 
+// read returns the stored contexts, and the saved rights that belong to them.
+func (f *Follower) read(ctx context.Context) ([]tree.Put, map[string]string, error) {
+	for {
+		rights, err := runas.AllSaved(ctx, f.env.Store)
+		if err != nil {
+			return nil, nil, err
+		}
+		own, err := f.env.Store.Own(ctx)
+		if err != nil {
+			return nil, nil, err
+		}
+		if after, err := runas.AllSaved(ctx, f.env.Store); err != nil || maps.Equal(rights, after) {
+			return own, rights, err
+		}
+	}
+}
+
 // apply makes the follower's tree equal to the stored contexts, and reconfigures the archive if needed.
-func (f *Follower) apply(own []tree.Put) {
+func (f *Follower) apply(own []tree.Put, rights map[string]string) {
 	contexts := make(map[model.Path]tree.Put, len(own))
-	configured := map[model.ContextID]tree.Context{}
+	configured := map[model.ContextID]configuration{}
 	var puts []tree.Put
 	var removals []tree.Removal
 	reconfigure := false
@@ -84,7 +103,9 @@ func (f *Follower) apply(own []tree.Put) {
 		put.Number = 0
 		contexts[put.Path] = put
 		if put.Path.Parent() == folder {
-			configured[put.ID] = tree.Context{ID: put.ID, Path: put.Path, Schema: put.Schema, Settings: put.Settings}
+			configured[put.ID] = configuration{
+				tree.Context{ID: put.ID, Path: put.Path, Schema: put.Schema, Settings: put.Settings}, runas.ParseSaved(rights[put.Path.String()]),
+			}
 		}
 		if old, known := f.contexts[put.Path]; !known || old.ID != put.ID || old.Version != put.Version {
 			puts = append(puts, put)

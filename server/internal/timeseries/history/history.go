@@ -22,6 +22,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/router"
+	"banyan/server/internal/core/runas"
 	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/federation/links"
 	"banyan/server/internal/federation/withdrawal"
@@ -78,7 +79,7 @@ type History struct {
 	withheld        *withdrawal.Holds // copies that are hidden; see spaceWithheld
 	holdsAfterSweep int               // only FollowWithdrawals uses it
 
-	configured      map[model.ContextID]tree.Context // all that is directly below /history; only observe uses it
+	configured      map[model.ContextID]configuration // all that is directly below /history; only observe uses it
 	copies          atomic.Pointer[copyRules]
 	jobsChanged     chan struct{}
 	sitesMoved      chan struct{} // a mount has changed
@@ -95,7 +96,7 @@ type History struct {
 
 // New makes the module.
 func New(cfg Config) *History {
-	h := &History{cfg: cfg, configured: map[model.ContextID]tree.Context{}, jobsChanged: make(chan struct{}, 1)}
+	h := &History{cfg: cfg, configured: map[model.ContextID]configuration{}, jobsChanged: make(chan struct{}, 1)}
 	h.limitsChanged = make(chan struct{}, 1)
 	h.withheld = withdrawal.NewHolds(spaceWithheld)
 	h.former = formerContexts{
@@ -140,10 +141,10 @@ func (h *History) Module() controller.Module {
 	return controller.Module{
 		Name: "history",
 		Kinds: []controller.Declaration{
-			{Schema: policySchema, Kind: controller.Kind{Controller: policyController{}, Folder: folder}},
-			{Schema: unitSchema, Kind: controller.Kind{Controller: unitController{}, Folder: folder}},
+			{Schema: policySchema, Kind: controller.Kind{Controller: selectionController[policy]{store: h.cfg.Store, parse: policyOf}, Folder: folder}},
+			{Schema: unitSchema, Kind: controller.Kind{Controller: selectionController[pastUnit]{store: h.cfg.Store, parse: pastUnitOf}, Folder: folder}},
 			{Schema: storageSchema, Kind: controller.Kind{Controller: storageController{}}},
-			{Schema: copySchema, Kind: controller.Kind{Controller: copyController{history: h}, Folder: folder}},
+			{Schema: copySchema, Kind: controller.Kind{Controller: copyController{selectionController[copyRule]{store: h.cfg.Store, parse: copyRuleOf}, h}, Folder: folder}},
 			{Schema: remoteWriteSchema, Kind: controller.Kind{Controller: remoteWriteController{}, Folder: folder}},
 		},
 		Observe: h.observe,
@@ -187,7 +188,11 @@ func (h *History) observe(changed []tree.Context, removed []tree.Tombstone) {
 
 	for i := range changed {
 		if c := &changed[i]; c.Path.Parent() == folder && slices.Contains([]string{kindPolicy, kindUnit, kindStorage, kindCopy, kindRemoteWrite}, c.Schema.Kind) {
-			h.configured[c.ID], reconfigure = *c, true
+			rights, err := runas.ReadSaved(context.Background(), h.cfg.Store, c.Path) // now, so that it never applies without them
+			if err != nil {
+				h.cfg.Log.Error("the rights of a history setting cannot be read, so it applies to nothing", "path", c.Path, "error", err)
+			}
+			h.configured[c.ID], reconfigure = configuration{*c, rights}, true
 		} else if _, was := h.configured[c.ID]; was { // moved away
 			delete(h.configured, c.ID)
 			reconfigure = true

@@ -38,7 +38,7 @@ func (h *History) NewFeed(setting func(string) model.Value, every time.Duration,
 }
 
 func (o *jobOptions) forTransfer() transfer.Options {
-	return transfer.Options{Reaches: o.reaches, Matches: o.matches, Every: o.every, Backfill: o.backfill, MaxSeries: o.maxSeries}
+	return transfer.Options{Reaches: o.reaches, Matches: func(a model.Address) bool { return o.matches(a, "") }, Every: o.every, Backfill: o.backfill, MaxSeries: o.maxSeries}
 }
 
 func (h *History) newOutbound() *transfer.Node {

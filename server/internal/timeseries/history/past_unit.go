@@ -2,10 +2,8 @@ package history
 
 import (
 	"cmp"
-	"context"
 
 	"banyan/model"
-	"banyan/server/internal/core/controller"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/server/internal/timeseries/history/archive/codec"
 	"banyan/server/internal/timeseries/history/archive/disk"
@@ -71,19 +69,9 @@ func (all pastUnits) lookup() func(archive.Key) []archive.Declaration {
 
 func (all pastUnits) declarations(key archive.Key) (found []archive.Declaration) {
 	for i := range all {
-		if codec.OtherType(key.Type) != model.TypeNone && all[i].matches(key.Address) {
+		if codec.OtherType(key.Type) != model.TypeNone && all[i].matches(key.Address, key.Kind) {
 			found = append(found, all[i].Declaration)
 		}
 	}
 	return found
-}
-
-type unitController struct{ controller.Passive }
-
-func (unitController) Check(_ context.Context, p *controller.Proposal) error {
-	if p.Op == controller.OpRemove {
-		return nil
-	}
-	_, err := pastUnitOf(p.After)
-	return cmp.Or(checkPlace(p), err)
 }

@@ -9,11 +9,14 @@ import (
 	"slices"
 	"time"
 
+	"banyan/access"
 	"banyan/internal/sys/memlimit"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/runas"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/server/internal/timeseries/history/archive/cadence"
+	"banyan/store"
 	"banyan/tree"
 )
 
@@ -79,6 +82,7 @@ type policy struct {
 type selection struct {
 	paths     []model.Pattern
 	variables []string
+	rights    runas.Saved
 }
 
 // defaultPolicy applies where no other does.
@@ -152,33 +156,43 @@ func (p *selection) reaches(at model.Path) bool {
 	return slices.ContainsFunc(p.paths, func(p model.Pattern) bool { return p.MayMatchBelow(at) })
 }
 
-func (p *selection) matches(a model.Address) bool {
+// matches reports whether a variable is selected. Its context's kind may be empty if it is not known.
+func (p *selection) matches(a model.Address, kind string) bool {
 	named := func(glob string) bool {
 		matched, _ := path.Match(glob, a.Name) // selectionOf has checked the syntax
 		return matched
 	}
-	return slices.ContainsFunc(p.variables, named) && slices.ContainsFunc(p.paths, func(p model.Pattern) bool { return p.Matches(a.Path) })
+	selected := slices.ContainsFunc(p.variables, named) && slices.ContainsFunc(p.paths, func(p model.Pattern) bool { return p.Matches(a.Path) })
+	return selected && p.rights.Allows(access.Entity{Path: a.Path, Kind: kind, Name: a.Name, Sort: model.EntryVariable})
+}
+
+// configuration is a context below /history, with the rights with which it was saved.
+type configuration struct {
+	tree.Context
+	rights runas.Saved
 }
 
 // settingsOf turns the contexts below /history into settings of the archive, and rules for copies.
-func settingsOf(configured map[model.ContextID]tree.Context) (*archive.Settings, copyRules) {
+func settingsOf(configured map[model.ContextID]configuration) (*archive.Settings, copyRules) {
 	limits := tree.Context{Schema: &storageSchema}
 	var all []policy
 	var copied copyRules
 	var declared pastUnits
-	for _, c := range slices.SortedFunc(maps.Values(configured), func(a, b tree.Context) int { return a.Path.Compare(b.Path) }) {
+	for _, c := range slices.SortedFunc(maps.Values(configured), func(a, b configuration) int { return a.Path.Compare(b.Path) }) {
 		if c.Schema.Kind == kindStorage {
-			limits = c
+			limits = c.Context
 		} else if c.Schema.Kind == kindCopy {
 			if rule, err := copyRuleOf(c.SettingNamed); err == nil {
-				rule.id = c.ID
+				rule.id, rule.rights = c.ID, c.rights
 				copied = append(copied, rule)
 			}
 		} else if c.Schema.Kind == kindUnit {
 			if u, err := pastUnitOf(c.SettingNamed); err == nil {
+				u.rights = c.rights
 				declared = append(declared, u)
 			}
 		} else if p, err := policyOf(c.SettingNamed); err == nil && c.Schema.Kind == kindPolicy {
+			p.rights = c.rights
 			all = append(all, p)
 		}
 	}
@@ -205,7 +219,7 @@ func settingsOf(configured map[model.ContextID]tree.Context) (*archive.Settings,
 				return unrecorded
 			}
 			for i := range all {
-				if all[i].matches(key.Address) {
+				if all[i].matches(key.Address, key.Kind) {
 					return &all[i].Rule
 				}
 			}
@@ -228,19 +242,31 @@ func checkPlace(p *controller.Proposal) error {
 	return nil
 }
 
-type policyController struct{ controller.Passive }
+// selectionController is the controller of the kinds that act on what their paths match.
+type selectionController[T any] struct {
+	controller.Passive
+	runas.SavesRights
+	store *store.Store
+	parse func(setting func(string) model.Value) (T, error)
+}
 
-func (policyController) Check(_ context.Context, p *controller.Proposal) error {
-	if p.Op == controller.OpRemove {
-		return nil
+func (c selectionController[T]) Check(ctx context.Context, p *controller.Proposal) error {
+	if p.Op != controller.OpRemove {
+		_, invalid := c.parse(p.After)
+		if err := cmp.Or(checkPlace(p), invalid); err != nil {
+			return err
+		}
 	}
-	_, err := policyOf(p.After)
-	return cmp.Or(checkPlace(p), err)
+	return runas.SaveRights(ctx, c.store, p, "paths")
 }
 
 type storageController struct{ controller.Passive }
 
 func (storageController) Check(_ context.Context, p *controller.Proposal) error {
+	if !p.Rights.Covers(p.By, model.Everything, model.RightConfigure) {
+		return model.Errorf(model.KindDenied, "the limits apply to all history of this node, so they need the right to configure /**")
+	}
+
 	bytes := p.After("max_bytes").Int64()
 	for i, s := range p.Settings {
 		// Reset the setting instead of storing 0, which an older cluster member would take as no space.
