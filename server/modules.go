@@ -93,7 +93,7 @@ func (n *Node) allModules() []controller.Module {
 	}
 	notifier := notify.New(notify.Config{
 		Env: n.env(), Alerts: n.alerts, Router: n.router, Pulse: n.alerts.Pulse, Address: n.APIAddress, CheckNames: n.checks.Names,
-		OnCall: onCall, Consult: n.term.Consult, Restarting: n.peers.Restarting,
+		OnCall: onCall, Members: n.cluster.Listeners, Consult: n.term.Consult, Restarting: n.peers.Restarting,
 	})
 	reporter := reports.New(reports.Config{Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, Search: n.api.Search})
 	n.api.Reports = reporter

@@ -34,7 +34,7 @@ var (
 func degrees(n float64) devices.Update { return devices.Update{Value: model.Float64(n)} }
 
 func (*coldRoom) Schema() *model.Schema {
-	return &model.Schema{Kind: "cold-room", Traits: model.Traits{Tenants: model.Refused}}
+	return &model.Schema{Kind: "cold-room", Traits: model.Traits{Tenants: model.Refused}, Settings: []model.Setting{model.TextOption("probes", model.Plain, "Unused.")}}
 }
 
 func (r *coldRoom) Open(devices.Settings) (devices.Device, error) {
@@ -194,6 +194,34 @@ func TestLossOfAValueCanBeAccepted(t *testing.T) {
 		n.expect(6*time.Minute, "berlin", "room: temperature of a is gone, so its limit cannot raise an alert")
 		n.remove("berlin", "/devices/room")
 		n.expect(3*time.Minute, "berlin")
+	})
+}
+
+func TestLossOfAHiddenLimitCannotBeAccepted(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	inColdRoom(t, func(n *alertNetwork, room *coldRoom) {
+		n.limit("warm", probeA)
+		room.read("a", noReading)
+		a := n.expect(6*time.Minute, "hq", blindA)[0]
+		n.set("hq", "/users/partial:rules", "pattern,right\n/sites/berlin/alerts/warm/**,none\n/**,operate")
+		_, err := n.act("partial@hq", &apiv1.ActOnAlertRequest{Id: a.GetId(), Action: "clear"})
+		n.contains("the refusal", fmt.Sprint(err), "needs operate on all of those")
+
+		n.set("hq", "/users/partial:rules", `{"columns": [{"name": "pattern", "type": "string"}, {"name": "right", "type": "string"},
+			{"name": "related", "type": "bool"}], "rows": [["/sites/berlin/devices/room/**", "operate", true]]}`)
+		n.do("partial@hq", "clear", a)
+	})
+}
+
+func TestDeviceWithAHiddenPartCannotBeRemapped(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	inColdRoom(t, func(n *alertNetwork, _ *coldRoom) {
+		n.set("hq", "/users/partial:rules", "pattern,right\n/sites/berlin/devices/room/probes/b/**,none\n/**,configure")
+		n.refusesSet("partial@hq", "/sites/berlin/devices/room:probes", "b as a", "configure on everything below it")
+		n.set("partial@hq", "/sites/berlin/devices/room:poll_interval", "20s")
+		n.set("hq", "/sites/berlin/devices/room:probes", "b as a")
 	})
 }
 

@@ -36,7 +36,7 @@ func Check(ctx context.Context, address string) error {
 		return nil
 	}
 	if l.otherHosts {
-		return model.Errorf(model.KindDenied, "the node's own host and link-local addresses are closed to what was created over a link")
+		return model.Errorf(model.KindDenied, "the node's own host, its cluster and link-local addresses are closed to what was created over a link")
 	}
 	return model.Errorf(model.KindDenied, "the address is not on the tenant's allow-list")
 }

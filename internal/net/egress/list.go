@@ -21,7 +21,8 @@ const public = "public"
 // List is an immutable allow-list. The zero List allows nothing; a nil *List restricts nothing.
 type List struct {
 	entries    []entry
-	otherHosts bool // see OtherHosts
+	otherHosts bool         // see OtherHosts
+	members    []netip.Addr // likewise
 }
 
 type entry struct {
@@ -97,7 +98,7 @@ func (l *List) Allows(to netip.AddrPort) bool {
 		return false
 	}
 	if l.otherHosts {
-		return isOtherHost(addr)
+		return isOtherHost(addr) && !slices.ContainsFunc(l.members, func(m netip.Addr) bool { return m.Unmap().WithZone("") == addr })
 	}
 	return slices.ContainsFunc(l.entries, func(e entry) bool {
 		if e.port != 0 && e.port != to.Port() {
@@ -115,7 +116,7 @@ func (l *List) Equal(other *List) bool {
 	if l == nil || other == nil {
 		return false
 	}
-	return l.otherHosts == other.otherHosts && slices.Equal(l.entries, other.entries)
+	return l.otherHosts == other.otherHosts && slices.Equal(l.entries, other.entries) && slices.Equal(l.members, other.members)
 }
 
 var (

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/blind"
 	"banyan/server/internal/alerting/alerts/builtin"
@@ -34,6 +35,22 @@ func (e *engine) blindAlerts() (all []*instance) {
 		}
 	}
 	return all
+}
+
+// mayAcceptLoss reports whether a user could operate every alert that the alert at a path says cannot be raised.
+func (e *engine) mayAcceptLoss(at model.Path, by access.Principal) bool {
+	e.lock()
+	defer e.mu.Unlock()
+	in := e.records[at]
+	if in == nil || in.Record == nil {
+		return true
+	}
+
+	user, decider := &author{Principal: by}, e.Router.Decider()
+	return !slices.ContainsFunc(in.Record.Blinded, func(b lifecycle.Blinded) bool {
+		subject := &access.Subject{Kind: KindOpen, Path: b.Path}
+		return !user.may(decider, access.Entity{Path: lifecycle.ContextPath(b.Definition, b.Path, ""), Kind: KindOpen, Subject: subject}, model.RightOperate)
+	})
 }
 
 // acceptCleared tells the monitor to accept the loss of the values whose alert a user has cleared.

@@ -93,6 +93,9 @@ func (o openAlerts) Call(ctx context.Context, at *tree.Context, function string,
 		Name: function, Alert: given[lifecycle.ParameterID].Text(), Token: given[lifecycle.ParameterToken].Text(), Comment: given[lifecycle.ParameterComment].Text(),
 		Assignee: given[lifecycle.ParameterAssignee].Text(), Until: given[lifecycle.ParameterUntil].Time(), Stage: int(given[lifecycle.ParameterStage].Int64()),
 	}
+	if function == lifecycle.ClearByHand && !o.engine.mayAcceptLoss(at.Path, by) {
+		return nil, model.Errorf(model.KindDenied, "clearing it accepts that its limits raise no alerts, so it needs operate on all of those")
+	}
 	action.By, action.Via = controller.Actor(by, o.engine.Name)
 	return nil, o.engine.act(ctx, at.Path, action)
 }

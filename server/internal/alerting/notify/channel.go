@@ -85,7 +85,7 @@ func newSharedChannel(kind string, get settings) (*channel, error) {
 		c.recipients = several.Recipients()
 	}
 	if runas.LinkOf(get) != "" {
-		c.allowed = egress.OtherHosts
+		c.allowed = func() *egress.List { return egress.OtherHosts() }
 	}
 	c.secrets = secretsOf(get)
 	return c, err

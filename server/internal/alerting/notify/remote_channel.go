@@ -2,11 +2,14 @@ package notify
 
 import (
 	"context"
+	"net"
+	"net/netip"
 	"slices"
 	"time"
 
 	"banyan/access"
 	"banyan/internal/invalid"
+	"banyan/internal/net/egress"
 	"banyan/model"
 	"banyan/server/internal/alerting/notify/pagerduty"
 	"banyan/server/internal/core/auth/contact"
@@ -21,6 +24,8 @@ import (
 // reach this node's own host.
 
 const problemNotExported = "the channel was created over a link whose export does not include the alert"
+
+const resolveTimeout = 2 * time.Second
 
 // reader is a principal who gets notifications, with the authorizer that says what they may view.
 type reader struct {
@@ -88,6 +93,24 @@ func (s *Service) readerOf(c *tree.Context) (*reader, error) {
 		return nil, model.Errorf(model.KindDenied, "it has stopped, because %s could no longer create it: %s", author.Principal.Chain.Person, decision.Explain())
 	}
 	return &reader{decider, author.Principal}, nil
+}
+
+// otherHosts returns the addresses that a remote channel may reach. A member whose name cannot be resolved
+// is not left out, or its failure would stop the paging.
+func (s *Service) otherHosts() *egress.List {
+	if s.cfg.Members == nil {
+		return egress.OtherHosts()
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), resolveTimeout)
+	defer cancel()
+
+	var members []netip.Addr
+	for _, listener := range s.cfg.Members() {
+		host, _, _ := net.SplitHostPort(listener) // the cluster has checked it
+		found, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+		members = append(members, found...)
+	}
+	return egress.OtherHosts(members...)
 }
 
 // reviewRemote stops and starts channels when their authors' rights have changed. It reports whether

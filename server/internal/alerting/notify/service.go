@@ -33,6 +33,8 @@ type Config struct {
 	Address func() string
 	// Consult is failover.Term.Consult. It is called only in a cluster.
 	Consult func(ctx context.Context, member string, question []byte) ([]byte, error)
+	// Members returns where the members of the node's cluster listen, as HOST:PORT. It may be nil.
+	Members func() []string
 	// Restarting is links.Links.Restarting.
 	Restarting func(link string) bool
 	// CheckNames is checks.Service.Names.
@@ -154,6 +156,7 @@ func (s *Service) channelOf(ctx context.Context, c *tree.Context) (*channel, err
 	if err == nil {
 		ch.wording.OwnConsole = s.ConsoleURL
 		if remote != nil {
+			ch.allowed = s.otherHosts
 			ch.wording.OwnConsole = func() string { return ifReachable(s.ConsoleURL()) }
 		}
 		ch.addressOf = func(user string) string { return s.cfg.OnCall.Address(user, ch.medium) }

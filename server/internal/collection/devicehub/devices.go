@@ -356,6 +356,9 @@ func (h *Hub) Check(ctx context.Context, p *controller.Proposal) error {
 		if err := h.decryptSecrets(ctx, &spec); err != nil {
 			return err
 		}
+		if err := checkMapping(p); err != nil {
+			return err
+		}
 		if err := h.checkPermits(p); err != nil {
 			return err
 		}
