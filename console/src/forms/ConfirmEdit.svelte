@@ -24,7 +24,7 @@
   const leavers = $derived(
     warnings.flatMap((text): Record<string, string>[] => {
       const [, user, token] = HAND_OVER.exec(text) ?? [];
-      return user ? [token ? { user, token } : { user }] : [];
+      return user ? [token ? { user, token_id: token } : { user }] : [];
     }),
   );
   const paragraphs = $derived(warnings.filter((text) => !HAND_OVER.test(text)));

@@ -72,7 +72,7 @@ watches. The command lists those and fails, and you can repeat it with another s
 		Example: "  banyan users hand-over alice --to bob",
 		Args:    cobra.ExactArgs(1),
 		RunE: c.Connected(func(ctx context.Context, client *cli.Client, args []string) error {
-			return callForDefinitions(ctx, c, client, "hand_over_authored", "handed over", "user", args[0], "to", to, "token", token)
+			return callForDefinitions(ctx, c, client, "hand_over_authored", "handed over", "user", args[0], "to", to, "token_id", token)
 		}),
 	}
 	cmd.Flags().StringVar(&to, "to", "", "the successor (default: you)")
@@ -91,7 +91,7 @@ Enabling the user again does not restart those; "banyan users hand-over" does.`,
 		Example: "  banyan users stop mallory\n  banyan users stop alice --token 4f1c2a9e0b7d",
 		Args:    cobra.ExactArgs(1),
 		RunE: c.Connected(func(ctx context.Context, client *cli.Client, args []string) error {
-			return callForDefinitions(ctx, c, client, "stop_authored", "stopped", "user", args[0], "token", token)
+			return callForDefinitions(ctx, c, client, "stop_authored", "stopped", "user", args[0], "token_id", token)
 		}),
 	}
 	cmd.Flags().StringVar(&token, "token", "", "leave the user enabled; revoke the token of this ID, and stop what was saved with it")

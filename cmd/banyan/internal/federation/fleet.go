@@ -159,7 +159,7 @@ func noteNoSites(ctx context.Context, c *cli.Invocation, client *cli.Client, pat
 		return
 	}
 
-	c.Note("%s reaches no site. Check its pattern with `banyan get %[1]s:sites`, and that the sites export their /system.", path)
+	c.Note("%s reaches no site. Check its pattern with `banyan get %[1]s:sites`, that the sites export their /system, and that its author may see them.", path)
 	if tags, _ := cli.ReadingOf(info, "site_tags"); tags.GetValue().GetStringValue() != "" {
 		c.Note("It is only for sites whose tags match %s. To tag one, run there: `banyan tags /system KEY=VALUE`.", cli.Clean(tags.GetValue().GetStringValue()))
 	}

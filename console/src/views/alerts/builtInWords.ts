@@ -4,6 +4,7 @@
 export const WORDS: Record<string, { sentence: string; when: string; severity: string; delay: string }> = {
   "alert-log": { sentence: "An entry is written to the alert log. The alert clears after an hour.", when: "!(name in [\"incident_end\", \"incident_revoked\", \"gap\"]) && !(name == \"state\" && path == \"/events\")", severity: "That of the entry", delay: "" },
   "alerts-not-stored": { sentence: "A node below cannot store alerts.", when: "false", severity: "", delay: "" },
+  "author-left": { sentence: "A user has left or lost a role, or a token was revoked, and nobody has reviewed what they had saved.", when: "false", severity: "", delay: "" },
   "author-lost": { sentence: "A maintenance window, a scheduled report or a task with a trigger cannot act, because its author is gone or has lost the rights. Or a published status page has lost a device.", when: "value != \"\"", severity: "", delay: "" },
   "backup-failed": { sentence: "The latest backup failed.", when: "value == \"failed\"", severity: "", delay: "" },
   "backup-incomplete": { sentence: "The latest backup has the settings, but had to leave out events or history.", when: "value != \"\"", severity: "", delay: "" },
@@ -15,7 +16,7 @@ export const WORDS: Record<string, { sentence: string; when: string; severity: s
   "clock-skew": { sentence: "A provider's clock differs by more than 30 s.", when: "settings.role == \"consumer\" && (value > duration(\"30s\") || value < duration(\"-30s\"))", severity: "", delay: "" },
   "cluster-degraded": { sentence: "A member of the cluster is down or cannot reach another, or its fault tolerance is lost.", when: "value != \"\"", severity: "", delay: "" },
   "cluster-diverged": { sentence: "A cluster member holds other data than the rest.", when: "value != \"\"", severity: "", delay: "" },
-  "definition-failing": { sentence: "A definition below /alerts or a model below /models cannot be evaluated.", when: "value != \"\"", severity: "", delay: "" },
+  "definition-failing": { sentence: "An alert definition or a model cannot be evaluated, also in a tenant.", when: "kind in [\"alert\", \"model\"] && value != \"\"", severity: "", delay: "" },
   "desk-failing": { sentence: "A service desk cannot create or update a ticket.", when: "value == \"failing\" && kind == \"desk\"", severity: "", delay: "" },
   "device-alarm": { sentence: "A device reports an alarm of its own.", when: "false", severity: "That of the alarm", delay: "" },
   "device-down": { sentence: "A device is misconfigured, or its polls fail or get no response, or an MQTT device is offline.", when: "device && value in [\"no-response\", \"failed\", \"misconfigured\"]", severity: "", delay: "" },

@@ -58,7 +58,7 @@ const (
 
 var (
 	userField  = model.Field{Name: "user", Type: model.TypeString, Description: "The name of a present or former user."}
-	tokenField = model.Field{Name: "token", Type: model.TypeString, Optional: true, Description: "Only what was saved with the token of this ID."}
+	tokenField = model.Field{Name: "token_id", Type: model.TypeString, Optional: true, Description: "Only what was saved with the token of this ID."}
 	countField = model.Field{Name: "definitions", Type: model.TypeInt64, Description: "How many definitions it has concerned."}
 )
 
@@ -71,7 +71,7 @@ var SystemFunctions = []model.Function{{
 		{Name: "offset", Type: model.TypeInt64, Optional: true, Description: "The first row, from next."},
 	},
 	Results: []model.Field{
-		{Name: "definitions", Type: model.TypeTable, Description: "user, path, kind, reason, token, effect, destinations and reviewed."},
+		{Name: "definitions", Type: model.TypeTable, Description: "user, path, kind, reason, token_id, effect, destinations and reviewed."},
 		{Name: "next", Type: model.TypeInt64, Description: "The offset of the next page, or 0 after the last."},
 	},
 }, {

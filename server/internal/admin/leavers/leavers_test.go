@@ -282,7 +282,7 @@ func TestRevokedTokenEndsWhatActsButAnExpiredOneDoesNot(t *testing.T) {
 		p.reaches("after the revocation", "/spy", "oven pump")
 		p.alerts("after the revocation", "a token of eva was revoked", "/bomb: stopped")
 
-		p.must(functionStop, "user=eva", "token="+token.Base())
+		p.must(functionStop, "user=eva", "token_id="+token.Base())
 		time.Sleep(2 * time.Hour)
 		p.Restart()
 		for path, want := range map[string]string{"/spy": "", "/bomb": "", "/old": "oven pump", "/a": "oven pump"} {

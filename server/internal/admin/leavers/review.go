@@ -78,10 +78,10 @@ func (s *Service) storeReviews(ctx context.Context, marks map[model.ContextID]st
 	return nil
 }
 
-// visibleOf returns the definitions that a caller sees and that the arguments user and token select.
+// visibleOf returns the definitions that a caller sees and that the arguments user and token_id select.
 // Without a user, those are the ones that a departure has affected.
 func (s *Service) visibleOf(decider *access.Decider, by access.Principal, given controller.Arguments) []*definition {
-	user, token := given.Text("user", ""), given.Text("token", "")
+	user, token := given.Text("user", ""), given.Text(tokenField.Name, "")
 	return s.definitions(decider, func(d *definition) bool {
 		selected := d.user == user || user == "" && d.effect(decider) != unaffected
 		return selected && (token == "" || d.author.Tenure.Token == token) && controller.Sees(decider, by, &d.Context)
@@ -90,7 +90,7 @@ func (s *Service) visibleOf(decider *access.Decider, by access.Principal, given 
 
 func (s *Service) list(_ context.Context, by access.Principal, given controller.Arguments) ([]model.Argument, error) {
 	table := &model.Table{}
-	for _, name := range []string{"user", "path", "kind", "reason", "token", "effect", "destinations"} {
+	for _, name := range []string{"user", "path", "kind", "reason", "token_id", "effect", "destinations"} {
 		table.Columns = append(table.Columns, model.Column{Name: name, Type: model.TypeString})
 	}
 	table.Columns = append(table.Columns, model.Column{Name: "reviewed", Type: model.TypeBool})

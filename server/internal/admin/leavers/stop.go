@@ -21,7 +21,7 @@ func (s *Service) stop(ctx context.Context, by access.Principal, given controlle
 		return nil, err
 	}
 
-	token := given.Text("token", "")
+	token := given.Text(tokenField.Name, "")
 	end := router.Request{Op: controller.OpSet, Path: user, Name: auth.SettingEnabled, Value: model.Bool(false)}
 	if token != "" {
 		tokens, _ := user.Child("tokens") // three short segments always fit

@@ -153,6 +153,7 @@ func (l *requestQueue) PrincipalOf(ctx context.Context, row *store.Ledger) (acce
 		}
 		if token != nil && token.User == row.Person && !l.tokens.Expired(token.Expires) {
 			who.Scope = token.Scope
+			who.Tenure.Token = token.Path.Base()
 			return who, nil
 		}
 	}
