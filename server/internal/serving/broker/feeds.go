@@ -36,7 +36,7 @@ func (f *feed) start(ctx context.Context) error {
 		run = f.alerts
 	}
 	started := make(chan error, 1)
-	f.subscription.Go(ctx, func() error {
+	f.subscription.Go(ctx, func(ctx context.Context) error {
 		begun := false
 		err := run(auth.WithCaller(ctx, f.caller), sync.OnceFunc(func() {
 			begun = true

@@ -134,7 +134,7 @@ func (c fakeClient) Publish(_ context.Context, m Message, _ bool) Result {
 
 func (c fakeClient) Subscribe(ctx context.Context, s *Subscription) error {
 	if s.Filter == "feed" { // it counts to 3
-		s.Go(ctx, func() error {
+		s.Go(ctx, func(ctx context.Context) error {
 			for n, _ := strconv.Atoi(s.Position()); n < 3 && s.Wait(ctx) == nil; n++ {
 				next := strconv.Itoa(n + 1)
 				s.Send(Outgoing{Message: Message{Topic: "feed", Payload: []byte(next)}, Position: next})

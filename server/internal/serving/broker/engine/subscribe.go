@@ -92,8 +92,7 @@ func (c *conn) subscribe(ctx context.Context, asked packet.Subscription) error {
 // startFeeds passes a subscription to the application. It is registered even if that refuses it, so
 // that stopFeeds can clean up.
 func (c *conn) startFeeds(ctx context.Context, asked packet.Subscription, current bool) (*Subscription, error) {
-	ctx, stop := context.WithCancel(ctx)
-	s := &Subscription{Current: current, conn: c, asked: asked, stop: stop}
+	s := &Subscription{Current: current, conn: c, asked: asked}
 	_, s.Filter, s.Shared = packet.SplitShared(asked.Filter)
 	if asked.Options.QoS() > 0 { // many clients subscribe again after every reconnect
 		c.locked(func() { s.position = c.session.Cursor(asked.Filter) })
@@ -108,7 +107,9 @@ func (c *conn) startFeeds(ctx context.Context, asked packet.Subscription, curren
 // stopFeeds runs under Server.mu.
 func (c *conn) stopFeeds(filter string) {
 	if s := c.subscriptions[filter]; s != nil {
-		s.stop()
+		for _, stop := range s.stops {
+			stop()
+		}
 		s.removed = true
 		delete(c.subscriptions, filter)
 	}

@@ -17,7 +17,7 @@ type Subscription struct {
 
 	conn  *conn
 	asked packet.Subscription
-	stop  context.CancelFunc
+	stops []context.CancelFunc // of its feeds, which most subscriptions lack; for the goroutine that reads
 
 	// Guarded by Server.mu.
 	position string
@@ -81,11 +81,13 @@ func (s *Subscription) advance(position string) {
 	}
 }
 
-// Go runs a source of messages with the context that Subscribe was given. If it fails, the client is
-// disconnected with the reason: MQTT has no way to end one subscription.
-func (s *Subscription) Go(ctx context.Context, feed func() error) {
+// Go runs a source of messages until the subscription ends. Only Subscribe may call it, with its context.
+// If the source fails, the client is disconnected with the reason: MQTT has no way to end one subscription.
+func (s *Subscription) Go(ctx context.Context, feed func(context.Context) error) {
+	ctx, stop := context.WithCancel(ctx)
+	s.stops = append(s.stops, stop)
 	s.conn.feeds.Go(func() {
-		if err := feed(); err != nil && ctx.Err() == nil {
+		if err := feed(ctx); err != nil && ctx.Err() == nil {
 			why := reasonOf(err, packet.BadFilter)
 			s.conn.disconnect(packet.Failf(why.Code, "subscription to %.200q: %s", s.Filter, why.Text))
 		}
