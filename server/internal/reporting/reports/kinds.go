@@ -1,7 +1,6 @@
 package reports
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -120,5 +119,10 @@ var schemas = map[string]model.Schema{
 }
 
 func isReport(kind string) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(schemas)), func(s model.Schema) bool { return s.Kind == kind })
+	for _, s := range schemas {
+		if s.Kind == kind {
+			return true
+		}
+	}
+	return false
 }
