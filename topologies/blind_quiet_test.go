@@ -124,9 +124,7 @@ func (q *quietRun) watch(node, pattern string) {
 // expectQuiet lets time pass: a week with TRIALS=full, or as long as QUIET_FOR says. QUIET_POLL makes
 // the devices that are polled more often take that interval. Only the named alerts may be raised.
 func (q *quietRun) expectQuiet(length time.Duration, alerts ...string) {
-	if interval, err := time.ParseDuration(os.Getenv("QUIET_POLL")); err == nil {
-		q.slowPolls(interval)
-	}
+	q.slowPolls(quietPoll())
 	settled := time.Now().Add(10 * time.Minute).Truncate(5 * time.Minute)
 	if chosen, err := time.ParseDuration(os.Getenv("QUIET_FOR")); err == nil {
 		length = chosen
@@ -145,6 +143,12 @@ func (q *quietRun) expectQuiet(length time.Duration, alerts ...string) {
 		}
 		q.expectNoDoubt(node, settled, alerts...)
 	}
+}
+
+// quietPoll is the shortest poll interval, or 0 for the devices' own.
+func quietPoll() time.Duration {
+	interval, _ := time.ParseDuration(os.Getenv("QUIET_POLL"))
+	return interval
 }
 
 func (q *quietRun) slowPolls(interval time.Duration) {
@@ -172,7 +176,7 @@ func (q *quietRun) blindLimitsRaised(node string) (messages []string) {
 
 // expectOneBlindLimit shows that the run could have raised one.
 func (q *quietRun) expectOneBlindLimit(node string) {
-	time.Sleep(7 * time.Minute)
+	time.Sleep(7*time.Minute + 5*quietPoll())
 	if raised := q.blindLimitsRaised(node); len(raised) != 1 {
 		q.Errorf("after a real fault, %s has raised %q", node, raised)
 	}

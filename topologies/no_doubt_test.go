@@ -41,6 +41,15 @@ func (q *quietRun) qualities(node string, address model.Address, from string) st
 	return strings.Join(slices.Sorted(maps.Keys(seen)), " ")
 }
 
+// billedSince returns the period of a report: each whole day since a time, or all of a shorter run.
+func billedSince(since time.Time) string {
+	first, last := since.UTC().AddDate(0, 0, 1).Format(time.DateOnly), time.Now().UTC().AddDate(0, 0, -1).Format(time.DateOnly)
+	if first <= last {
+		return "&timezone=UTC&period=" + first + ".." + last
+	}
+	return "&step=none&period=" + time.Since(since).Truncate(time.Minute).String()
+}
+
 // expectNoDoubt checks that a healthy node has raised only some alerts, and has marked nothing since
 // a time as stale, estimated or missing. A variable that its device does not supply has no value to doubt.
 func (q *quietRun) expectNoDoubt(node string, since time.Time, alerts ...string) {
@@ -88,8 +97,7 @@ func (q *quietRun) expectNoDoubt(node string, since time.Time, alerts ...string)
 		}
 	}
 	for _, meter := range meters {
-		period := "&period=" + time.Since(since).Truncate(time.Minute).String()
-		bill := q.report(node, "type=consumption&step=none&paths="+meter.Path.String()+"&variables="+meter.Name+period)
+		bill := q.report(node, "type=consumption&paths="+meter.Path.String()+"&variables="+meter.Name+billedSince(since))
 		if !strings.Contains(bill, ",complete") || strings.Contains(bill, "# Incomplete") {
 			q.Errorf("the bill of %s at %s is doubted:\n%s", meter, node, bill)
 		}

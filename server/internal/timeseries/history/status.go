@@ -38,22 +38,26 @@ const (
 	statusEvery = 5 * time.Second
 	// A forecast is renewed after forecastEvery, or later if forecasts would take over 0.5 % of the time.
 	forecastEvery, forecastPauseFactor = 30 * time.Second, 200
+	// While the settings stay, the pause grows to forecastAtLatest, because the rates then change slowly.
+	forecastAtLatest = 10 * time.Minute
 )
 
 var levelNames = [plan.Levels]string{"samples", "hourly rollups", "daily rollups"}
 
 // runForecasts renews the forecast now and then, and when the settings change.
 func (h *History) runForecasts(ctx context.Context) error {
-	for {
+	for changed := time.Now(); ; {
 		began := time.Now()
 		if f, err := h.archive.Forecast(ctx); err == nil {
 			h.forecast.Store(&f)
 		} else if ctx.Err() == nil {
 			h.cfg.Log.Debug("the reach of history cannot be measured", "error", err)
 		}
+		settled := min(time.Since(changed)/10, forecastAtLatest)
 		select {
-		case <-time.After(max(forecastEvery, forecastPauseFactor*time.Since(began))):
+		case <-time.After(max(forecastEvery, settled, forecastPauseFactor*time.Since(began))):
 		case <-h.limitsChanged:
+			changed = time.Now()
 		case <-ctx.Done():
 			return nil
 		}
