@@ -171,6 +171,8 @@ func TestSiteMoveIsCancelledAndRepeated(t *testing.T) {
 		n.callLinks("spare", "join", token)
 		n.expectMoves("another node")
 		n.retire("north", &apiv1.RetireRequest{Path: "/sites/laboe"})
+		n.refusesLinks("was retired at", "hq", "move_site", "path="+laboeBefore, "to="+laboeAfter, "addresses="+linksAddress("north"))
+		n.callLinks("north", "continue_site", "mount=/sites/laboe")
 
 		token, _ = n.moveLaboe()
 		n.refusesLinks("does not name one link", "laboe", "join", token, "replaces=south")

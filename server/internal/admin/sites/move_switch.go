@@ -117,7 +117,7 @@ func (s *Service) obstacle(ctx context.Context, who access.Principal, m *siteMov
 	case !taken:
 		return awaitingJoin, true
 	case !passes(first.Route, m.Site):
-		return blocked("another node is at the new path; retire it at the region, and repeat the move"), true
+		return blocked("another node is at the new path; retire it at the region, and move the site to another path, where it inherits nothing of that node"), true
 	case s.isCutOff(m.To):
 		return moveStatus{state: stateWaiting, detail: "the way through the region is not up"}, true
 	case len(s.cfg.Router.Ledger.OpenFor(m.From)) > 0:
