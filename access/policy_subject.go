@@ -94,6 +94,9 @@ func (p *Policy) MatchEntity(e *Entity) (right model.Right, rule int) {
 		ahead = p.rules[:i+1]
 	}
 	v := p.rules.decide(e, ahead, own)
+	if e.Subject.FromDesk && v.right < model.RightOperate {
+		return model.RightNone, v.rule
+	}
 	return v.right, v.rule
 }
 
@@ -111,6 +114,9 @@ func (rules ruleList) decide(e *Entity, ahead ruleList, own verdict) verdict {
 	case s.every:
 		return rules.onEveryAlert(e)
 	case s.Kind == KindOpenAlert:
+		if rule, hidden := rules.hiddenSource(s); hidden {
+			return verdict{rule: rule}
+		}
 		return ahead.onAlert(e, own)
 	case OfIncident(s.Kind):
 		return ahead.onIncident(e, own)
@@ -177,6 +183,18 @@ func (rules ruleList) onAlert(e *Entity, own verdict) verdict {
 		return verdict{rule: rules.match(textOf(s.Sites[0])).number}
 	}
 	return best
+}
+
+// hiddenSource returns whether one of a subject's sources is hidden, and by which rule. None is from a
+// reader who gets every alert of the node.
+func (rules ruleList) hiddenSource(s *Subject) (rule int, hidden bool) {
+	for _, path := range s.Sources {
+		if r := rules.matchNamed(path); r.right == model.RightNone {
+			alerts, _ := s.Root.Child("alerts") // the alert itself is deeper
+			return r.number, rules.onEveryAlert(&Entity{Path: alerts, Subject: s}).right == model.RightNone
+		}
+	}
+	return 0, false
 }
 
 // onFinding decides for a finding of a correlation rule. It is hidden if anything that it names is.

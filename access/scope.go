@@ -51,6 +51,12 @@ func (s *Scope) MatchEntity(e *Entity) (right model.Right, rule int) {
 	if s.addresses != nil && s.hidesAsAddress(e) {
 		return model.RightNone, 0
 	}
+	if e.isSummary() && e.Kind == kindNode {
+		if rule, hidden := s.totalsOutOfScope(e); hidden {
+			return model.RightNone, rule
+		}
+		return s.policy.Match(e.Path)
+	}
 	return s.policy.MatchEntity(e)
 }
 

@@ -41,11 +41,17 @@ type Subject struct {
 	// Named are further contexts whose paths appear in a finding or in the message of an alert, and
 	// those from which an alert's value is computed. See also NameAllBelow.
 	Named []model.Path
+	// Sources are further contexts whose values or labels a text shows. Unlike with Named, a right on
+	// the alert's own path does not stand in for a right on them. See also NameAllBelow.
+	Sources []model.Path
 	// Quotes are the alerts and commands that an incident or a timeline entry repeats. The incident
 	// is hidden if any of them is. Its Path and Sites are those of the alert, if any, whose related
 	// rights extend to it. A transition quotes its own alert, at the path to which its subject has
 	// since moved.
 	Quotes []Entity
+	// FromDesk marks a comment that came back from a service desk. It may be internal there, so only
+	// users who may work on the incident see it.
+	FromDesk bool
 	// Unreadable means that the quotes are unknown, so the entity is hidden from everyone.
 	Unreadable bool
 

@@ -23,6 +23,16 @@ func AnySummary(subjects Subjects, path model.Path, kind string) Entity {
 
 func (e *Entity) isSummary() bool { return e.summaryOf != nil }
 
+// kindNode is the kind of /system, whose summaries are the totals of its whole node.
+const kindNode = "node"
+
+// totalsOutOfScope reports whether a scope hides the totals of a node. It does so only by a rule that hides
+// something: a token for /system alone gets what its user may know.
+func (s *Scope) totalsOutOfScope(e *Entity) (rule int, hidden bool) {
+	r := s.policy.rules.matchWhole(e.summarized()[0])
+	return r.number, r.denies()
+}
+
 // resolveSummary records whether the entity is a summary.
 func (e *Entity) resolveSummary(subjects Subjects) {
 	if e.Sort != model.EntryVariable || e.Name == "" {
@@ -36,6 +46,8 @@ func (e *Entity) resolveSummary(subjects Subjects) {
 // summarized returns what the summaries of the entity's context are about.
 func (e *Entity) summarized() []model.Pattern {
 	switch {
+	case e.Kind == kindNode:
+		return []model.Pattern{patternBelow(e.Path.Parent())}
 	case e.Kind != KindAlert:
 		return []model.Pattern{patternBelow(e.Path)}
 	case e.Subject == nil: // it was removed, and may have watched anything

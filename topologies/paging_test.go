@@ -2,6 +2,7 @@ package topologies
 
 import (
 	"encoding/json"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -16,8 +17,9 @@ import (
 // toldReceiver is a webhook that notes "EVENT MESSAGE CURRENT" for each alert. It runs in real time.
 type toldReceiver struct {
 	*httptest.Server
-	mu    sync.Mutex // guards lines
-	lines []string
+	mu     sync.Mutex // guards the rest
+	lines  []string
+	bodies strings.Builder
 }
 
 func newTold(t *testing.T) *toldReceiver {
@@ -27,17 +29,24 @@ func newTold(t *testing.T) *toldReceiver {
 			Event  string
 			Alerts []struct{ Message, Current string }
 		}
-		if err := json.NewDecoder(request.Body).Decode(&body); err != nil {
-			w.WriteHeader(http.StatusInternalServerError)
-		}
 		r.mu.Lock()
 		defer r.mu.Unlock()
+		if err := json.NewDecoder(io.TeeReader(request.Body, &r.bodies)).Decode(&body); err != nil {
+			w.WriteHeader(http.StatusInternalServerError)
+		}
 		for _, a := range body.Alerts {
 			r.lines = append(r.lines, strings.TrimSpace(body.Event+" "+a.Message+" "+a.Current))
 		}
 	}))
 	t.Cleanup(r.Close)
 	return r
+}
+
+// all returns every request's body.
+func (r *toldReceiver) all() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.bodies.String()
 }
 
 // expect lets time pass, and compares what was received since the last call.

@@ -22,7 +22,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
 // System implements the context /system: the node's own variables, its identity and its health
@@ -99,7 +98,7 @@ func (n *System) Module() controller.Module {
 			collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), &nodeMetrics{n}, &storageMetrics{n},
 		},
 		Routes: []controller.Route{{
-			Pattern: "GET /metrics", Handler: promhttp.HandlerFor(n.registry, promhttp.HandlerOpts{MaxRequestsInFlight: 4}),
+			Pattern: "GET /metrics", Handler: n.serveMetrics(),
 			Requirement: access.Requirement{Who: access.Entitled, Right: model.RightView, Field: "/system"},
 		}},
 	}

@@ -35,6 +35,7 @@ var NodeSchema = model.Schema{
 	Traits: model.Traits{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing,
 		Tenants: model.Refused, Displays: model.ShowsAll, Undo: "changes to /system are not undone",
+		Summaries: []string{nameContexts, "samples"}, Counts: func(*model.Schema) bool { return true },
 	},
 	Form: model.Form{
 		{Setting: "log_level", Choices: []string{"trace", "debug", "info", "warn", "error", "off"}, Open: true},
@@ -58,7 +59,7 @@ var NodeSchema = model.Schema{
 		variableEpoch:      {Name: "epoch", Type: model.TypeString, Description: "The node's current epoch, which identifies this run of it."},
 		variableStarted:    {Name: "started", Type: model.TypeTime, Description: "When the node started."},
 		variableUptime:     {Name: "uptime", Type: model.TypeDuration, Description: "Time since the node started."},
-		variableContexts:   {Name: "contexts", Type: model.TypeInt64, Description: "How many contexts the tree has, mounted ones included."},
+		variableContexts:   {Name: nameContexts, Type: model.TypeInt64, Description: "How many contexts the tree has, mounted ones included."},
 		variableSamples:    {Name: "samples", Type: model.TypeInt64, Description: "How many samples were published since the start, those of other nodes included."},
 		variableCommits:    {Name: "commits", Type: model.TypeInt64, Description: "How many commits were confirmed since the start."},
 		variableFollowers:  {Name: "followers", Type: model.TypeInt64, Description: "Number of API streams that are subscribed to changes or values."},

@@ -135,6 +135,7 @@ type instance struct {
 	sample         *series.Sample          // that result
 	lastCount      float64                 // the lowest value of its series since that last rose
 	sources        []model.Path            // of that result, if it is about no single context
+	shown          []model.Path            // the other contexts that it shows, if it is about one
 	ended          series.Names            // the inputs that were not good when it went over the limit
 	began          model.Time              // when that was; zero after a restart
 	check          *checkState             // nil unless a check decides it

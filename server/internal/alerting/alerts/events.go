@@ -180,10 +180,16 @@ func (m *match) describe(in *instance, r *lifecycle.Record) {
 	} else if about != nil {
 		quoted = about.Named
 	}
-	r.Named = slices.DeleteFunc(paths, func(path model.Path) bool {
-		return path.IsRoot() || path == in.path || !strings.Contains(r.Message, "/"+path.Base())
-	})
-	r.Named = append(r.Named, quoted...)
+	r.Named, r.Sources = slices.Clone(quoted), nil
+	for _, path := range paths {
+		switch {
+		case path.IsRoot(), path == in.path:
+		case strings.Contains(r.Message, "/"+path.Base()):
+			r.Named = append(r.Named, path)
+		default:
+			r.Sources = append(r.Sources, path)
+		}
+	}
 }
 
 // group returns the instance that the event belongs to. The identity of an instance with a path is

@@ -96,6 +96,7 @@ func (e *engine) relocate(in *instance, to model.Path) {
 	r.Key = key
 	r.Identity = identity
 	r.Named = moveNamed(r.Named, move)
+	r.Sources = moveNamed(r.Sources, move)
 	r.Labels = relabel(r.Labels, move)
 	r.Series = relabel(r.Series, move)
 

@@ -169,7 +169,7 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 			}
 			outage, _ := e.outageOf(s)
 			e.followSources(in, &o, s)
-			in.describe = describeSeries(p.spec, s, in.inputs, outage, in.sources)
+			in.describe = describeSeries(p.spec, s, in, outage)
 			in.labels = s.Labels
 			in.sample = s
 			hasSeverity := s.Texts != nil && s.Texts.Severity != 0
@@ -194,15 +194,19 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 	}
 }
 
-// followSources records the contexts whose values an alert shows, if it is about no single context,
-// like an alert on max(). The alert is hidden from users who may not see all of them. An active
-// alert also keeps its earlier sources.
+// followSources records the contexts whose values an alert shows. From users who may not see all of them,
+// it is hidden if it is about no single context, like an alert on max(), and otherwise its texts are. An
+// active alert also keeps its earlier sources.
 func (e *engine) followSources(in *instance, o *series.Outcome, s *series.Sample) {
-	if in.path != in.def.path || !s.Verdict.Persists() {
+	if !s.Verdict.Persists() {
 		return
 	}
 	seesWhole := func(path model.Path) bool {
 		return in.def.author.may(e.decider, access.EverythingBelow(path), model.RightView)
+	}
+	if in.path != in.def.path {
+		e.followShown(in, o.Shown(s, in.path, seesWhole), s, seesWhole)
+		return
 	}
 	sources := o.Sources(s.Labels, seesWhole)
 	if len(sources) == 0 {
@@ -216,6 +220,22 @@ func (e *engine) followSources(in *instance, o *series.Outcome, s *series.Sample
 	in.sources = series.Condense(slices.Concat(in.Record.Named, sources), seesWhole)
 	if !slices.Equal(in.sources, in.Record.Named) {
 		in.Record.Named = in.sources
+		e.markDirty(in)
+	}
+}
+
+func (e *engine) followShown(in *instance, shown []model.Path, s *series.Sample, seesWhole func(model.Path) bool) {
+	if len(shown) == 0 {
+		return
+	}
+	in.shown = shown
+	if !in.Active() {
+		return
+	}
+
+	in.shown = series.Condense(slices.Concat(in.Record.Sources, shown), seesWhole)
+	if !slices.Equal(in.shown, in.Record.Sources) {
+		s.NoteSources(in.Record, in.shown)
 		e.markDirty(in)
 	}
 }
@@ -360,9 +380,11 @@ func (e *engine) noteCurrent(in *instance, value float64, known, ending bool) {
 }
 
 // describeSeries returns a function that fills in an alert's record from a series.
-func describeSeries(s *spec, sample *series.Sample, inputs int, outage model.Path, sources []model.Path) func(*lifecycle.Record) {
+func describeSeries(s *spec, sample *series.Sample, in *instance, outage model.Path) func(*lifecycle.Record) {
+	inputs, sources, shown := in.inputs, in.sources, in.shown
 	return func(r *lifecycle.Record) {
 		sample.Describe(r, s.message, s.ownMessage, s.description, s.runbook)
+		sample.NoteSources(r, shown)
 		r.Inputs = inputs
 		r.Behind = outage
 		if sources != nil {

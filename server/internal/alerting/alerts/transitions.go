@@ -18,6 +18,7 @@ func (e *engine) eventOf(t *transition) model.Event {
 	r, event := &t.record, t.event(e.Name)
 	named := slices.Concat(r.Named, e.Subjects.CoveredBesides(r.Path, t.Kind, t.Text))
 	event.Fields = append(event.Fields, pathsField(subjects.FieldNamed, named)...)
+	event.Fields = append(event.Fields, pathsField(subjects.FieldSources, r.Sources)...)
 	event.Fields = append(event.Fields, lifecycle.TextFields(subjects.FieldAnchor, e.anchorOf(r))...)
 	if r.Stray {
 		event.Fields = append(event.Fields, model.Argument{Name: subjects.FieldStray, Value: model.Bool(true)})

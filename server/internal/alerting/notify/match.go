@@ -15,7 +15,8 @@ type observed struct {
 	severity, peak   model.Severity
 
 	visibility func(*route) visibility
-	affected   func(*route) int // as the route's author may know it; nil if the alert has no count
+	affected   func(*route) int     // as the route's author may know it; nil if the alert has no count
+	mask       func(*route, *Alert) // removes what is hidden from the route's author; nil if the alert has no sources
 	// reaches reports whether a route selects anything for which this alert is the root cause. It
 	// may be nil.
 	reaches func(*route) bool
@@ -39,6 +40,9 @@ func (r *activeRoute) offer(state *observed, adopted bool, now time.Time) {
 	r.route.match(&o, r.tracker.Entry(o.Alert.ID))
 	if seen == alertOwnFailure {
 		o.Match = paging.Direct
+	}
+	if o.mask != nil && r.route.author != nil {
+		o.mask(r.route, &o.Alert)
 	}
 	r.tracker.Observe(o.Observation, now)
 }

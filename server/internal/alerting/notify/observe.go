@@ -64,6 +64,15 @@ func (d *dispatcher) apply(changes []alerts.Change) {
 	}
 }
 
+// maskSources removes from a notification what its alert shows of sources that a reader may not see.
+func maskSources(sent *Alert, full *alerts.Alert, r reader) {
+	if a := full.For(r.decider, r.who); a != full {
+		sent.Message, sent.Labels = a.Message, a.Labels
+		sent.Value, sent.Current, sent.Limit = a.Value, a.Current, a.Limit
+		sent.Description, sent.Runbook = a.Description, a.Runbook
+	}
+}
+
 var clockSkew = model.MustPath("/alerts/clock-skew")
 
 var silencedBy = map[string]paging.Reason{alerts.SuppressedShelved: paging.ReasonShelved, alerts.SuppressedMaintenance: paging.ReasonMaintenance}
@@ -112,6 +121,13 @@ func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
 		o.affected = func(r *route) int {
 			_, rights := s.authorshipOf(r)
 			return a.AffectedFor(s.cfg.Tree, rights, r.author.Principal)
+		}
+	}
+
+	if len(a.Sources) > 0 {
+		o.mask = func(r *route, sent *Alert) {
+			_, rights := s.authorshipOf(r)
+			maskSources(sent, a, reader{rights, r.author.Principal})
 		}
 	}
 

@@ -174,6 +174,9 @@ func (d *dispatcher) redact(own *delivery, r reader) {
 			visible = full.AffectedFor(d.cfg.Tree, decider, who)
 		}
 		a.Affected = min(a.Affected, visible)
+		if full := cmp.Or(d.open[a.ID], d.closed[a.ID]); full != nil {
+			maskSources(a, full, r)
+		}
 
 		path, _ := model.ParsePath(a.Path) // this node wrote it
 		a.Tags = tagged.At(path)

@@ -38,7 +38,7 @@ func (c *Config) withOthers(who access.Principal, rules []series.Status) []serie
 			continue
 		}
 
-		converted := alertOf(withVisibleText(a, who), a.SuppressedFor(decider, who))
+		converted := alertOf(withVisibleText(a.For(decider, who), who), a.SuppressedFor(decider, who))
 		key := model.Address{Path: a.Definition, Name: converted.Labels[series.SettingAlertName]}
 		if _, found := indexes[key]; !found {
 			indexes[key] = len(rules)

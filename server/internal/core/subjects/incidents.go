@@ -36,6 +36,7 @@ type Quote struct {
 	Subject model.Path   `json:"subject,omitzero"`
 	Sites   []model.Path `json:"sites,omitempty"`
 	Named   []model.Path `json:"named,omitempty"`
+	Sources []model.Path `json:"sources,omitempty"`
 	Stray   bool         `json:"stray,omitempty"` // see FieldStray
 }
 
@@ -48,11 +49,11 @@ func (a About) With(quotes ...Quote) About {
 // Mapped returns a copy with other paths.
 func (q Quote) Mapped(to func(model.Path) model.Path) Quote {
 	q.Path = to(q.Path)
-	q.Sites, q.Named = slices.Clone(q.Sites), slices.Clone(q.Named)
+	q.Sites, q.Named, q.Sources = slices.Clone(q.Sites), slices.Clone(q.Named), slices.Clone(q.Sources)
 	if q.Kind == access.KindOpenAlert {
 		q.Subject = to(q.Subject)
 	}
-	for _, paths := range [][]model.Path{q.Sites, q.Named} {
+	for _, paths := range [][]model.Path{q.Sites, q.Named, q.Sources} {
 		for i := range paths {
 			paths[i] = to(paths[i])
 		}
@@ -76,7 +77,7 @@ func (q Quote) Entity(root model.Path) access.Entity {
 	q = q.Mapped(func(path model.Path) model.Path { return below(root, path.String()) })
 	e := access.Entity{Path: q.Path, Kind: q.Kind, Name: q.Name, Sort: q.Sort}
 	if q.Kind == access.KindOpenAlert {
-		e.Subject = &access.Subject{Kind: q.Kind, Root: root, Path: q.Subject, Sites: q.Sites, Named: q.Named}
+		e.Subject = &access.Subject{Kind: q.Kind, Root: root, Path: q.Subject, Sites: q.Sites, Named: q.Named, Sources: q.Sources}
 	}
 	return e
 }
@@ -148,10 +149,10 @@ func movedQuotes(quotes []access.Entity, to func(model.Path) (model.Path, bool))
 		follow(&q.Path)
 		if q.Subject != nil {
 			s := *q.Subject
-			s.Sites, s.Named = slices.Clone(s.Sites), slices.Clone(s.Named)
+			s.Sites, s.Named, s.Sources = slices.Clone(s.Sites), slices.Clone(s.Named), slices.Clone(s.Sources)
 			follow(&s.Root)
 			follow(&s.Path)
-			for _, paths := range [][]model.Path{s.Sites, s.Named} {
+			for _, paths := range [][]model.Path{s.Sites, s.Named, s.Sources} {
 				for i := range paths {
 					follow(&paths[i])
 				}
@@ -191,5 +192,8 @@ func (x *Index) readIncident(c *tree.Context) access.Subject {
 			x.noteStray(below(root, q.Subject.String()))
 		}
 	}
-	return *about.Subject(kind, root)
+	s := about.Subject(kind, root)
+	record := c.SettingNamed("record").Text() // quotation marks in its texts are escaped
+	s.FromDesk = kind == access.KindIncidentEntry && strings.Contains(record, `"kind":"note"`) && strings.Contains(record, `,"source":"`)
+	return *s
 }

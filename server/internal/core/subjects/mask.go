@@ -89,6 +89,7 @@ func (m *masking) apply() {
 	for _, name := range []string{"maintenance", "expected_in"} {
 		m.replacePath(name, func(window model.Path) model.Path { return m.Window(subject.Root, window) })
 	}
+	m.maskSources()
 	m.maskSites()
 	m.maskTimeline()
 }
@@ -173,6 +174,12 @@ func (o *object) get(name string, into any) bool { return json.Unmarshal(o.value
 // set replaces the value of a field that the object has.
 func (o *object) set(name string, value any) {
 	o.values[name], _ = json.Marshal(value) // numbers, texts and paths always encode
+	o.changed = true
+}
+
+// drop removes the fields that the object has.
+func (o *object) drop(names ...string) {
+	o.names = slices.DeleteFunc(o.names, func(name string) bool { return slices.Contains(names, name) })
 	o.changed = true
 }
 

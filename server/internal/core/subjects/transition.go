@@ -17,8 +17,9 @@ const EventPrefix = "alert_"
 const (
 	FieldDefinition = "definition"
 	FieldSubject    = "subject"
-	FieldSites      = "sites" // of link-down: the mount points, separated by commas
-	FieldNamed      = "named" // further contexts in its message, separated by commas
+	FieldSites      = "sites"   // of link-down: the mount points, separated by commas
+	FieldNamed      = "named"   // further contexts in its message, separated by commas
+	FieldSources    = "sources" // those whose values or labels it shows
 	// FieldAnchor finds the subject after a move: the ID of its device, followed by its path below that.
 	FieldAnchor = "anchor"
 	FieldText   = "text"
@@ -44,7 +45,7 @@ func (x *Index) AlertOf(definition model.Path, e *model.KeptEvent) access.Entity
 		return access.EveryAlert(definition, model.Root)
 	}
 	var subject, anchor, text string
-	var sites, named []string
+	var sites, named, sources []string
 	isStray := false
 	for _, f := range e.Fields {
 		switch f.Name {
@@ -54,6 +55,8 @@ func (x *Index) AlertOf(definition model.Path, e *model.KeptEvent) access.Entity
 			sites = strings.Split(f.Value.Text(), ",")
 		case FieldNamed:
 			named = strings.Split(f.Value.Text(), ",")
+		case FieldSources:
+			sources = strings.Split(f.Value.Text(), ",")
 		case FieldAnchor:
 			anchor = f.Value.Text()
 		case FieldStray:
@@ -83,6 +86,9 @@ func (x *Index) AlertOf(definition model.Path, e *model.KeptEvent) access.Entity
 	}
 	for i, path := range s.Named {
 		s.Named[i] = now.translate(path)
+	}
+	for _, path := range allBelow(root, sources) {
+		s.Sources = append(s.Sources, now.translate(path))
 	}
 	if !root.Contains(s.Path) { // it was handed over, and is judged like an alert of its new node
 		name, _ := root.Below(definition)

@@ -232,6 +232,7 @@ func (e *Engine) handleWhen(r *activeRule, s *condition.Subject, at model.Time, 
 		g = e.startGroup(r)
 	}
 	g.depth = max(g.depth, depth)
+	r.noteSources(g, s)
 	count = e.newEventCount(r, count)
 	switch {
 	case r.Usual > 0:

@@ -62,7 +62,7 @@ func (m *matcher) finding(g *group, name string, number uint64) model.Event {
 	return f
 }
 
-// pathsIn returns the paths of contexts that a group's finding shows.
+// pathsIn returns the paths of contexts that a group's finding shows, or shows texts of.
 func (m *matcher) pathsIn(g *group) (paths []string) {
 	for i, p := range m.parts {
 		if p.attribute != "path" && p.attribute != "fields.context" { // a processor adds that field
@@ -73,6 +73,11 @@ func (m *matcher) pathsIn(g *group) (paths []string) {
 		} else {
 			all := slices.Sorted(maps.Keys(g.values))
 			paths = append(paths, all[:min(len(all), strings.Count(g.distinctText(), ",")+1)]...)
+		}
+	}
+	for _, source := range g.sources {
+		if !slices.Contains(paths, source) {
+			paths = append(paths, source)
 		}
 	}
 	return slices.DeleteFunc(paths, func(text string) bool { return !strings.HasPrefix(text, "/") })

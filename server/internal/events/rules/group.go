@@ -16,6 +16,7 @@ type group struct {
 	key       []string       // the key's values, as substrings of id
 	seen      []occurrence   // events in the window, oldest first, until the threshold is reached
 	values    map[string]int // occurrences of each distinct value; after the threshold, just the set of values
+	sources   []string       // the contexts of its events; see noteSources
 	count     uint64         // events since first
 	reported  uint64         // count when last reported
 	first     model.Time

@@ -28,10 +28,13 @@ const (
 	partBytes       = 16 // per value of a key
 	occurrenceBytes = 64
 	valueBytes      = 96
+	sourceBytes     = 32 // the text is shared with the tree
 )
 
 // size returns a group's size without its events.
-func (g *group) size() int { return groupBytes + partBytes*len(g.key) + len(g.id) }
+func (g *group) size() int {
+	return groupBytes + partBytes*len(g.key) + len(g.id) + sourceBytes*len(g.sources)
+}
 
 // size returns an event's size. Its text counts twice, because the map of values may still hold the
 // copy of an evicted event.

@@ -29,6 +29,7 @@ type savedGroup struct {
 	Key              []string
 	Seen             []occurrence
 	Different        []string // distinct values of a group that has reached its threshold
+	Sources          []string
 	Count, Told      uint64
 	First, Last, Due model.Time
 	Phase            byte
@@ -42,7 +43,7 @@ func (e *Engine) Save(to io.Writer) error {
 	for _, r := range e.rules {
 		rule := savedRule{ID: r.ID, Revision: r.revision, Number: r.number, Counts: r.Counts, Missed: r.missed, Set: r.changed, Groups: make([]savedGroup, 0, len(r.groups))}
 		for _, g := range r.due {
-			rule.Groups = append(rule.Groups, savedGroup{Key: g.key, Count: g.count, Told: g.reported, First: g.first, Last: g.last, Due: g.due, Phase: byte(g.phase), Depth: g.depth, Habit: g.baseline, Seen: g.seen, Different: g.distinctValues()})
+			rule.Groups = append(rule.Groups, savedGroup{Key: g.key, Count: g.count, Told: g.reported, First: g.first, Last: g.last, Due: g.due, Phase: byte(g.phase), Depth: g.depth, Habit: g.baseline, Seen: g.seen, Different: g.distinctValues(), Sources: g.sources})
 		}
 		all.Rules = append(all.Rules, rule)
 	}
@@ -114,6 +115,8 @@ func (r *activeRule) restore(from *savedRule) {
 		g.depth = saved.Depth
 		g.baseline = saved.Habit
 		g.seen = saved.Seen
+		g.sources = saved.Sources
+		g.bytes = g.size()
 		for _, s := range saved.Seen {
 			g.bytes += s.size()
 			if r.Distinct != "" {

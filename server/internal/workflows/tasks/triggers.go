@@ -253,6 +253,7 @@ func (t *task) triggerByAlert(ctx context.Context, d *definition, change alerts.
 	firesOnRaise := active && raises
 	firesOnClear := !a.Active && clears && visible
 	if firesOnRaise || firesOnClear {
+		a = a.For(t.s.cfg.Router.Decider(), who)
 		c = &cause{trigger: triggerAlert, input: encode(map[string]any{
 			"id": a.ID, "active": active, "definition": a.Definition.String(), "path": a.Path.String(), "variable": a.Variable, "node": a.Node,
 			"severity": a.Severity.String(), "message": a.Message, "value": a.Value, "labels": a.Labels, "since": a.Since.String(),

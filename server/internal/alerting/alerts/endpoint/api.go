@@ -79,7 +79,7 @@ func (f *filter) sight() subjects.Sight { return subjects.SightOf(f.tree, f.deci
 
 // message converts an alert for the API, masking what the caller may not see.
 func (f *filter) message(a *index.Alert) *apiv1.Alert {
-	m := messageOf(a)
+	m := messageOf(a.For(f.decider, f.who))
 	m.Affected = int64(a.AffectedFor(f.tree, f.decider, f.who))
 	if !a.SuppressedFor(f.decider, f.who) {
 		m.Suppressed = ""

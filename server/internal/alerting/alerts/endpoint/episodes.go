@@ -49,7 +49,7 @@ func (s *Server) Episodes(ctx context.Context, from model.Time) ([]Episode, []Do
 	for _, a := range s.Index.List(ctx) {
 		clearedSince := from != 0 && a.ClearedAt >= from
 		if f.selects(a) && (a.Active || clearedSince) {
-			all = append(all, Episode{Alert: a, Until: a.ClearedAt})
+			all = append(all, Episode{Alert: a.For(f.decider, f.who), Until: a.ClearedAt})
 		}
 	}
 	if from == 0 {

@@ -28,7 +28,7 @@ func (s *Server) ExplainAlert(ctx context.Context, q *apiv1.ExplainAlertRequest)
 // visibleAlert returns an alert, open or closed, or nil if the caller cannot be shown it.
 func (s *Server) visibleAlert(ctx context.Context, id string) *apiv1.Alert {
 	if a, err := s.Find(ctx, id); err == nil {
-		return messageOf(a)
+		return messageOf(a.For(s.Router.Decider(), auth.CallerOf(ctx).Principal))
 	}
 	found, _, _ := s.detail(ctx, id)
 	return found.GetAlert()

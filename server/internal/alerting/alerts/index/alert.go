@@ -43,6 +43,7 @@ type Alert struct {
 	Thresholds           lifecycle.Thresholds
 	Covers               []model.Path        // the subtrees for which it is the root cause
 	Named                []model.Path        // further contexts in its message
+	Sources              []model.Path        // other contexts whose values or labels it shows; see For
 	Blinded              []lifecycle.Blinded // the limits that it is about, if they can no longer be judged
 	stray                bool                // see subjects.FieldStray
 	unwatched            []model.Pattern     // for an alert about a failing definition: the patterns that it watches
@@ -81,6 +82,7 @@ type Alert struct {
 	Timeline []Entry   // the latest transitions of this occurrence, oldest first
 
 	record, cause *alertEntry
+	masked        bool // see For
 }
 
 // End is how an occurrence ended, according to the record in Context.
@@ -143,7 +145,12 @@ func (a *Alert) IsBlindLimit() bool {
 func (a *Alert) IDAtOwner() string { return a.record.ID }
 
 // Annotations returns the annotations of a Prometheus alerting rule. They are read-only.
-func (a *Alert) Annotations() map[string]string { return a.record.Annotations }
+func (a *Alert) Annotations() map[string]string {
+	if a.masked {
+		return nil
+	}
+	return a.record.Annotations
+}
 
 // Shows reports whether the owner's record contains an action, or is already in the resulting
 // state.

@@ -262,7 +262,7 @@ func (s *alertEntry) translate(point model.Path) {
 			*path = below(*path)
 		}
 	}
-	for _, paths := range [][]model.Path{s.Covers, s.Named} {
+	for _, paths := range [][]model.Path{s.Covers, s.Named, s.Sources} {
 		for i := range paths {
 			paths[i] = below(paths[i])
 		}

@@ -24,6 +24,22 @@ func (a *Alert) Entity() access.Entity {
 	return access.Entity{Path: a.Context, Kind: access.KindOpenAlert, Subject: subject}
 }
 
+// For returns a visible alert as somebody may read it: without what it shows of hidden sources.
+func (a *Alert) For(d *access.Decider, who access.Principal) *Alert {
+	if len(a.Sources) == 0 || subjects.SightOf(nil, d, who).SeesSources(a.Entity(), a.Sources) {
+		return a
+	}
+	shown := *a
+	shown.masked = true
+	shown.Message = subjects.MaskedMessage(a.Definition, a.Label, a.Path)
+	shown.Labels = subjects.PlainLabels(a.Labels, a.record.PlainLabels)
+	shown.Value, shown.Current, shown.Limit = "", "", ""
+	if len(a.record.Annotations) > 0 {
+		shown.Description, shown.Runbook = "", ""
+	}
+	return &shown
+}
+
 // SuppressedFor reports whether an alert counts as suppressed for a user. A root cause suppresses it
 // only if the user sees that cause, and it is at least as severe.
 func (a *Alert) SuppressedFor(d *access.Decider, who access.Principal) bool {
@@ -46,7 +62,7 @@ var linkDownPath = model.MustPath(subjects.LinkDown)
 
 // Quote returns what decides who may see a copy of the alert.
 func (a *Alert) Quote() subjects.Quote {
-	q := subjects.Quote{Path: a.Context, Kind: access.KindOpenAlert, Subject: a.Path, Named: a.Named, Stray: a.stray}
+	q := subjects.Quote{Path: a.Context, Kind: access.KindOpenAlert, Subject: a.Path, Named: a.Named, Sources: a.Sources, Stray: a.stray}
 	if a.isLinkDown() {
 		q.Sites = a.Covers
 	}

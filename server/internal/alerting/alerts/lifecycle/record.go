@@ -94,6 +94,11 @@ type Occurrence struct {
 	Since    model.Time        `json:"since"`
 	Updated  model.Time        `json:"updated"`
 	Count    int               `json:"count,omitempty"`
+
+	// Sources are other contexts whose values, labels or texts the alert shows. A reader who may not
+	// see them all gets no texts and values, and only the labels that PlainLabels names.
+	Sources     []model.Path `json:"sources,omitempty"`
+	PlainLabels []string     `json:"plain_labels,omitempty"`
 }
 
 // Causality is an alert's part in an outage, as its root cause or as a consequence.

@@ -30,6 +30,8 @@ func fullRecord() *Record {
 	r.Since = 1
 	r.Updated = 2
 	r.Count = 3
+	r.Sources = []model.Path{model.MustPath("/devices/source")}
+	r.PlainLabels = []string{"label"}
 	r.Affected = 4
 	r.Covers = []model.Path{model.MustPath("/devices/covered")}
 	r.Behind = model.MustPath("/devices/behind")

@@ -123,6 +123,7 @@ func (a *Alerting) Grades() bool {
 type Texts struct {
 	Labels, Annotations map[string]string
 	Severity            model.Severity // zero unless the rule Grades
+	Constant            []string       // the labels that no template makes
 }
 
 // Describe fills in the record of the sample's alert. Texts set in the definition take precedence
@@ -184,8 +185,10 @@ func identity(seriesLabels map[string]string) string {
 
 // expand renders the templates for each series that raises an alert. A label that is empty is removed.
 func (a *Alerting) expand(ctx context.Context, samples []Sample, at time.Time, run func(text string) (promql.Vector, error)) {
-	answers := map[string]promql.Vector{}
+	answers, constant := map[string]promql.Vector{}, a.constantLabels()
+	var s *Sample
 	ask := func(_ context.Context, text string, _ time.Time) (v promql.Vector, err error) {
+		s.asked = append(s.asked, text)
 		if known, has := answers[text]; has {
 			return known, nil
 		}
@@ -196,13 +199,13 @@ func (a *Alerting) expand(ctx context.Context, samples []Sample, at time.Time, r
 		return answers[text], err
 	}
 	for i := range samples {
-		s := &samples[i]
+		s = &samples[i]
 		if !s.Verdict.Persists() || ctx.Err() != nil {
 			continue
 		}
 		in := promrules.Input{Labels: s.Labels, Value: s.Value, At: at, Query: ask}
 		b := labels.NewBuilder(labels.FromMap(s.Labels)).Del(labelName)
-		t := &Texts{Annotations: map[string]string{}}
+		t := &Texts{Annotations: map[string]string{}, Constant: constant}
 		for name, text := range a.labels {
 			b.Set(name, lifecycle.Shorten(text.Expand(ctx, in), lifecycle.MaxValueBytes))
 		}

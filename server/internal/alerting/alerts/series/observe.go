@@ -67,7 +67,8 @@ type Outcome struct {
 	Selected int
 	SameTime bool // as in Evaluator
 	notGood  []badInput
-	sources  Set // the inputs; nil unless findSources has listed them
+	sources  Set          // the inputs; nil unless findSources has listed them
+	shown    *shownInputs // nil likewise
 	// The sets are filled only when an alert begins or may end.
 	Inputs, Good Set                // the variables that the query selects
 	Values       map[string]float64 // of those series by their keys, if the query only compares them with a number

@@ -132,6 +132,7 @@ type Sample struct {
 	Caveat          string         // ends the alert's message if the value is incomplete or estimated
 	Texts           *Texts         // of an alerting rule, if the verdict is Raise or Hold
 	Absences        []lineage.Lack // the inputs whose lack is why it is in the result, as with absent()
+	asked           []string       // the queries that its templates have run
 	lacking         bool           // one of its inputs had no good value at the time of the evaluation
 }
 

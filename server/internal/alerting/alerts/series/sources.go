@@ -18,14 +18,22 @@ const (
 	maxSources = 256
 )
 
-// findSources lists the inputs, if a series may need them because it is about no single context. That
+// findSources lists the inputs, if a series may show something of a context that it is not about. That
 // costs as much as a query, so it waits a minute unless an alert changes or the number of inputs does.
 func (v *Observer) findSources(o *Outcome, selectors query.Selectors, changes bool) error {
 	aggregates := slices.ContainsFunc(o.Samples, func(s Sample) bool {
 		return s.Verdict.Persists() && pathOf(s.Labels) == ""
 	})
 	due := changes || o.Selected != v.listed.selected || v.Time.Sub(v.listed.at).Abs() >= time.Minute
-	if !aggregates || !due {
+	if !due || !slices.ContainsFunc(o.Samples, func(s Sample) bool { return s.Verdict.Persists() }) {
+		return nil
+	}
+	routes, err := v.Query.Routes(v.rule.Query)
+	if err != nil {
+		return err
+	}
+	routes = routes.Shown()
+	if !aggregates && routes.Keep("path") && !slices.ContainsFunc(o.Samples, func(s Sample) bool { return len(s.asked) > 0 }) {
 		return nil
 	}
 
@@ -41,6 +49,7 @@ func (v *Observer) findSources(o *Outcome, selectors query.Selectors, changes bo
 		labels[labelContext] = inputs[i].Address.Path.String()
 		o.sources.Add(labels)
 	}
+	o.shown = v.groupShown(o.Samples, routes, inputs)
 	return nil
 }
 

@@ -225,3 +225,22 @@ func TestEveryChangedSeriesLacksTheInput(t *testing.T) {
 		t.Errorf("only %d series have changed", changed)
 	}
 }
+
+func TestQueryShowsOtherPathsOnlyThroughValuesAndLabels(t *testing.T) {
+	for query, own := range map[string]bool{
+		`rate(a[5m]) / rate(b[5m]) > 1`:       true,
+		`sum by (path) (a) > 1`:               true,
+		`a > on () group_left max(a)`:         true,
+		`a > scalar(b) unless on () c`:        true,
+		`a > on () group_left (customer) b`:   false,
+		`a > bool on () group_left b`:         false,
+		`b > on () group_right a`:             false,
+		`a / scalar(sum(a))`:                  false,
+		`a * on (node) group_left b`:          false,
+		`label_join(a, "path", "", "serves")`: false,
+	} {
+		if got := routesOf(t, query).Shown().Keep("path"); got != own {
+			t.Errorf("%s shows only its own path: %v", query, got)
+		}
+	}
+}

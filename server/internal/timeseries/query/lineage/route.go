@@ -18,6 +18,8 @@ type Route struct {
 	mixes, mixesAbsence bool
 	// monotone is set if all operators on the way satisfy keepsDirection.
 	monotone bool
+	// onlyFilters is set if the selector only decides which other series pass.
+	onlyFilters bool
 }
 
 // step maps a pattern of affected series in an operand to the affected series in the operator's result.
@@ -96,6 +98,7 @@ func routeOf(selector *parser.VectorSelector, above []parser.Node) *Route {
 		default:
 			r.mixesAbsence = r.mixesAbsence || mixes(operator, operand)
 		}
+		r.onlyFilters = r.onlyFilters || onlyFilters(operator, operand)
 		r.monotone = r.monotone && keepsDirection(operator, r.absences > 0)
 		operand = operator
 	}

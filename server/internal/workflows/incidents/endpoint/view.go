@@ -117,6 +117,7 @@ func (v *view) sees(in *index.Stored, e *timeline.Entry) bool {
 	subject := v.Subjects.Of(path)
 	if e.Arrived == 0 {
 		subject = in.AboutEntry(e).Subject(access.KindIncidentEntry, in.Root)
+		subject.FromDesk = e.Kind == timeline.KindNote && e.Source != ""
 	}
 	return subject != nil && v.may(access.Entity{Path: path, Kind: access.KindIncidentEntry, Subject: subject}, model.RightView)
 }
@@ -151,7 +152,7 @@ func (v *view) live(m member) *alerts.Alert {
 	if _, inside := index.AlertBelow(v.Tree, m.incident.Root, a); !inside {
 		return nil
 	}
-	return a
+	return a.For(v.authorizer, v.who)
 }
 
 // summary returns an incident as the user may see it.
