@@ -38,7 +38,8 @@
 
   async function applyChoice(texts: Record<string, string>) {
     const refused = records(byName((await call(`/system:${chosen}`, { texts })).results).refused);
-    if (refused.length) throw new Error(`${plural(refused.length, 'definition')} not taken over: see Settings › Leavers`);
+    if (refused.length)
+      throw new Error(`${plural(refused.length, 'definition')} not taken over: see Settings › Leavers`);
   }
 </script>
 

@@ -2,6 +2,7 @@ package leavers
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 
@@ -61,7 +62,7 @@ func (s *Service) handOver(ctx context.Context, by access.Principal, given contr
 		if err == nil {
 			done++
 		} else if len(refused.Rows) < maxRefusals {
-			refused.Rows = append(refused.Rows, []model.Value{model.String(all[i].Path.String()), model.String(clip.Marked(router.ReasonOf(err), maxReasonBytes, "…"))})
+			refused.Rows = append(refused.Rows, []model.Value{model.String(all[i].Path.String()), model.String(reasonOf(err))})
 		}
 	}
 	return []model.Argument{count(done), {Name: "refused", Value: model.TableValue(refused)}}, nil
@@ -100,15 +101,31 @@ func (h *handover) take(ctx context.Context, d *definition) error {
 
 	edit := router.Resave(h.Kinds, &d.Context)
 	done, err := h.Router.Execute(ctx, h.successor, router.Request{Op: controller.OpApply, Edits: []router.Edit{edit}})
-	if err != nil {
-		return err
-	}
-	saved, _ := h.Tree.Lookup(d.Path)
-	isUnchanged := done.Mirrored && saved.ID == d.ID && saved.SettingNamed(runas.SettingPrincipal).Equal(d.SettingNamed(runas.SettingPrincipal))
-	if isUnchanged && d.user != h.successor.Chain.Person.Name {
+	saved, there := h.Tree.Lookup(d.Path)
+	isUnchanged := there && saved.SettingNamed(runas.SettingPrincipal).Equal(d.SettingNamed(runas.SettingPrincipal))
+	switch {
+	case model.KindOf(err) == model.KindConflict && !isUnchanged: // an assignment that was handed over has taken it already
+		return nil
+	case err == nil && done.Mirrored && isUnchanged && d.user != h.successor.Chain.Person.Name:
 		return model.Errorf(model.KindUnsupported, "it gets a new author only if its address is set again")
 	}
-	return nil
+	return err
+}
+
+// reasonOf returns the text of a refusal without the edit and the path, which its row has.
+func reasonOf(err error) string {
+	for {
+		outer, known := errors.AsType[*model.Error](err)
+		if !known || outer.Detail != "" {
+			break
+		}
+		inner, known := errors.AsType[*model.Error](outer.Err)
+		if !known {
+			break
+		}
+		err = inner
+	}
+	return clip.Marked(router.ReasonOf(err), maxReasonBytes, "…")
 }
 
 // wouldWatchLess reports whether a definition may concern a device that only its present author sees.
