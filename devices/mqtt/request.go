@@ -58,16 +58,15 @@ func concernsFirmware(level string) bool {
 }
 
 // Request reports whether a message is a command, and which right it needs. The answer depends on the
-// payload and on what gateways have announced, so it must not be cached. isHeld is true for a retained
-// message or a last will, which is delivered later.
-func (g *Gateway) Request(r *Route, payload []byte, isHeld bool) (_ Request, isCommand bool) {
+// payload and on what gateways have announced, so it must not be cached.
+func (g *Gateway) Request(r *Route, payload []byte) (_ Request, isCommand bool) {
 	p := &r.Place
 	if !p.concernsFirmware && !p.profileCommand {
 		return Request{}, false
 	}
 
 	levels := strings.Split(r.Topic, "/")
-	in := g.zigbeeIntent(levels, payload, isHeld).combine(tasmotaIntent(levels, payload)).combine(shellyIntent(levels, payload))
+	in := g.zigbeeIntent(levels, payload).combine(tasmotaIntent(levels, payload)).combine(shellyIntent(levels, payload))
 	request := Request{Need: p.Need, Action: in.action, Guarded: in.effect == reachesLock}
 	isOperable := in.effect == switchesOutput && g.cfg.OperateOutputs
 	switch {

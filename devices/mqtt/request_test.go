@@ -24,7 +24,7 @@ func (s *site) request(text string) (Request, bool) {
 	topic, payload, _ := strings.Cut(text, " ")
 	place, err := s.cfg.Mapping.Place(topic)
 	s.must(err)
-	return s.Request(&Route{Topic: topic, Place: place}, []byte(payload), s.retains)
+	return s.Request(&Route{Topic: topic, Place: place}, []byte(payload))
 }
 
 // require checks what messages need by default, with ProtectCommands, and with OperateOutputs as well.
@@ -80,18 +80,10 @@ func TestZigbeeCommandsInEveryForm(t *testing.T) {
 	})
 }
 
-func TestLockIsAnOrdinaryWordWhereNoGatewayCanHearIt(t *testing.T) {
-	words := []string{"app/screen/set/state LOCK", "other/a/set/state_l1 unlock"}
+func TestLockIsGuardedWhereNoGatewayIsKnown(t *testing.T) {
 	atSite(t, func(s *site) {
 		s.connect("z", "").says(houseDevices)
-		s.require(asOption, words...)
-		s.retains = true
-		s.require(asGuarded, words...)
-	})
-	atSite(t, func(s *site) {
-		s.cfg.MaxDevices = 1
-		s.restart("a/bridge/state online", "b/bridge/state online", "c/bridge/state online", "d/bridge/state online")
-		s.require(asGuarded, words...)
+		s.require(asGuarded, "app/screen/set/state LOCK", "other/a/set/state_l1 unlock", `other/a/set {"state":"UNLOCK"}`)
 	})
 }
 
@@ -209,7 +201,7 @@ func FuzzRequest(f *testing.F) {
 			return
 		}
 		g.targets.learn(topic, []byte(payload), g.cfg.MaxDevices)
-		if request, is := g.Request(&Route{Topic: topic, Place: place}, []byte(payload), true); is && len(request.Contexts) == 0 {
+		if request, is := g.Request(&Route{Topic: topic, Place: place}, []byte(payload)); is && len(request.Contexts) == 0 {
 			t.Errorf("%q is a command for no context", text)
 		}
 	})

@@ -25,7 +25,7 @@ var bridgeQueries = []string{
 }
 
 // zigbeeIntent returns the meaning of a message to every Zigbee2MQTT gateway that would receive it.
-func (g *Gateway) zigbeeIntent(levels []string, payload []byte, isHeld bool) (in intent) {
+func (g *Gateway) zigbeeIntent(levels []string, payload []byte) (in intent) {
 	topic := strings.Join(levels, "/")
 	bases := g.targets.basesOf(topic)
 	for _, base := range bases {
@@ -43,11 +43,7 @@ func (g *Gateway) zigbeeIntent(levels []string, payload []byte, isHeld bool) (in
 		return bridgeIntent(strings.TrimSuffix(topic, at[0]), topic)
 	}
 	if c, is := zigbeeCommandOf(levels, 1, payload); is && c.movesLock() {
-		in = intent{configuresDevice, c.action(), []string{c.target}}
-		if isHeld || g.targets.mayLackBase(g.cfg.MaxDevices) { // a gateway that connects later still receives a held message
-			in.effect = reachesLock
-		}
-		return in
+		return intent{reachesLock, c.action(), []string{c.target}} // a gateway may listen without having announced itself
 	}
 	if last := len(levels) - 1; last > 0 && levels[last] == commandLevel {
 		in.effect = configuresDevice

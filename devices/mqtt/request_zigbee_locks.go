@@ -84,6 +84,11 @@ func (g *Gateway) RestoreLocks(known KnownLocks) {
 	}
 }
 
+// MayListLocks reports whether a message on a topic can add to the known locks.
+func MayListLocks(topic string) bool {
+	return strings.HasSuffix(topic, "/bridge/devices") || strings.HasSuffix(topic, "/bridge/groups")
+}
+
 // LearnLocks reads the gateways' lists among retained messages.
 func (g *Gateway) LearnLocks(retained iter.Seq2[string, []byte]) {
 	for topic, payload := range retained {

@@ -127,13 +127,6 @@ func (z *zigbeeTargets) basesOf(topic string) (bases []string) {
 	return bases
 }
 
-// mayLackBase reports whether some gateway may be unknown because a limit was reached.
-func (z *zigbeeTargets) mayLackBase(maxDevices int) bool {
-	z.mu.RLock()
-	defer z.mu.RUnlock()
-	return z.incomplete || len(z.bases) >= targetsPerDevice*maxDevices
-}
-
 // resolution is what the target of a command stands for.
 type resolution struct {
 	device, endpoint string   // the topic on which it reports, and the level after its name

@@ -23,8 +23,6 @@ type site struct {
 	sent   []string
 	// listeners are the subscriptions that tests have made, beside that of the logger.
 	listeners []Listener
-	// retains says that the messages whose rights are asked for are retained.
-	retains bool
 }
 
 func atSite(t *testing.T, test func(*site)) {

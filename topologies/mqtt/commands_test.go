@@ -48,11 +48,11 @@ func TestALockIsKnownUntilItIsForgotten(t *testing.T) {
 	s.connect(token).publish("z/0x01/set/state", "TOGGLE")
 }
 
-func TestTheWordLockIsNotRetainedForAFutureGateway(t *testing.T) {
+func TestTheWordLockIsGuardedWithoutAGateway(t *testing.T) {
 	needs.Time(t)
 	s := single(t, "protect_commands=false")
 	operator := s.connect(s.user("olga", topics+"/** operate"))
-	operator.publish("app/screen/set/state", "LOCK")
+	contains(t, operator.refusal("app/screen/set/state", "LOCK"), "olga needs configure")
 	_, err := operator.Publish(t.Context(), &paho.Publish{Topic: "app/screen/set/state", Payload: []byte("LOCK"), QoS: 1, Retain: true})
 	contains(t, fmt.Sprint(err), "not authorized")
 }

@@ -182,7 +182,7 @@ func (c *client) CheckWill(topic string, payload []byte) error {
 		return err
 	}
 	place, err := c.checkPublish(d, topic)
-	request, isCommand := c.broker.gateway.Request(&mqtt.Route{Topic: topic, Place: place}, payload, true)
+	request, isCommand := c.broker.gateway.Request(&mqtt.Route{Topic: topic, Place: place}, payload)
 	if isCommand && err == nil {
 		err = c.checkCommand(&request)
 	}
@@ -241,13 +241,16 @@ func (c *client) Publish(ctx context.Context, m engine.Message, acknowledged boo
 
 	result := c.ingest(m, acknowledged)
 	c.note(result.Err)
+	if result.Relay && mqtt.MayListLocks(m.Topic) { // before the list is acknowledged, or another can replace it
+		c.broker.saveLocks(ctx)
+	}
 	return result
 }
 
 // ingest hands a device's message to the gateway.
 func (c *client) ingest(m engine.Message, acknowledged bool) (result engine.Result) {
 	r, err := c.route(m.Topic)
-	if request, isCommand := c.broker.gateway.Request(r, m.Payload, m.Retain); isCommand {
+	if request, isCommand := c.broker.gateway.Request(r, m.Payload); isCommand {
 		if err == nil {
 			err = c.checkCommand(&request)
 		}

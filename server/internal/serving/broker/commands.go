@@ -73,7 +73,7 @@ func (c *client) auditCommand(topic, form string, request *mqtt.Request, err err
 
 // auditWill records a last will that is an allowed command. CheckWill records the refused ones.
 func (c *client) auditWill(r *mqtt.Route, payload []byte, form string) {
-	if request, isCommand := c.broker.gateway.Request(r, payload, true); isCommand && c.checkCommand(&request) == nil {
+	if request, isCommand := c.broker.gateway.Request(r, payload); isCommand && c.checkCommand(&request) == nil {
 		c.auditCommand(r.Topic, form, &request, nil)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"sync"
 	"time"
 
 	"banyan/devices/mqtt"
@@ -25,9 +26,9 @@ type lockRecord struct {
 	mqtt.KnownLocks
 }
 
-// storedLocks holds a broker's encoded lockRecord as it is stored, and as it should be. Only one
-// goroutine uses it.
+// storedLocks holds a broker's encoded lockRecord as it is stored, and as it should be.
 type storedLocks struct {
+	mu             sync.Mutex // guards the rest once the broker listens
 	stored, wanted []byte
 }
 
@@ -50,6 +51,8 @@ func (b *broker) loadLocks(ctx context.Context) error {
 
 // saveLocks stores the gateway's locks if they have changed. After a failure, its next call tries again.
 func (b *broker) saveLocks(ctx context.Context) {
+	b.locks.mu.Lock()
+	defer b.locks.mu.Unlock()
 	known, mayDiffer := b.gateway.KnownLocks()
 	if mayDiffer {
 		b.locks.wanted, _ = json.Marshal(lockRecord{b.disk.id, known}) // it has only strings

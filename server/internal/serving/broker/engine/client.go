@@ -24,7 +24,6 @@ type Message struct {
 	// Replayed marks a retained message that a bridge sends because it has connected. It may be old.
 	Replayed bool
 	Dup      bool // the client may have sent it before
-	Retain   bool // the client asks to retain it
 }
 
 // Result is the outcome of a message that a client has published.

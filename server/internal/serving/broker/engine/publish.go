@@ -33,7 +33,7 @@ func (c *conn) onPublish(ctx context.Context, flags byte, body []byte) error {
 		result.Err = model.Errorf(model.KindInvalid, "topics that begin with $ are reserved")
 	default:
 		c.server.messages.Add(1)
-		result = c.app.Publish(ctx, Message{p.Topic, p.Payload, c.isReplay(&p), p.Dup, p.Retain}, p.QoS > 0)
+		result = c.app.Publish(ctx, Message{p.Topic, p.Payload, c.isReplay(&p), p.Dup}, p.QoS > 0)
 		result.Relay = result.Relay && !repeated
 	}
 
