@@ -36,16 +36,20 @@ func TestSecretsAreNotLedAway(t *testing.T) {
 		{"prometheus", "url", "http://127.0.0.1:1/", "http://127.0.0.2:1/", "token"},
 		{"mqtt", "url", "mqtts://127.0.0.1:1", "mqtt://127.0.0.1:1", "password"},
 		{"sql", "url", "postgres://127.0.0.1:1", "postgres://127.0.0.2:1", "password"},
+		{"zabbix", "profile", "", "@system", "secret_macros"},
 		{"snmp", "address", "127.0.0.1:1", "127.0.0.2:1", "community"},
 	} {
 		t.Run(d.kind+" "+d.where+" "+d.secret, func(t *testing.T) {
 			path := model.MustPath("/devices/" + d.kind + "-" + strings.ReplaceAll(d.where+"-"+d.secret, "_", "-"))
-			settings := []model.Argument{{Name: "enabled", Value: never}, textArgument(d.secret, "X-Word: canary")}
+			settings := []model.Argument{{Name: "enabled", Value: never}, textArgument(d.secret, beforeSecrets[d.secret]+"X-Word: canary")}
 			if d.kind == "http" {
 				settings = append(settings, textArgument("username", "me"), textArgument("proxy_username", "me"))
 			}
 			if d.kind == "sql" {
 				settings = append(settings, textArgument("user", "me"))
+			}
+			if d.kind == "zabbix" {
+				settings = append(settings, textArgument("address", "127.0.0.1:1"))
 			}
 			if d.kind == "mqtt" {
 				settings = append(settings, textArgument("topics", "a/#"))
@@ -72,7 +76,7 @@ func TestSecretsAreNotLedAway(t *testing.T) {
 			if _, err := n.execute(mallory, setRequest(path.String(), devices.SettingTimeout, model.Duration(3e9))); err != nil {
 				t.Errorf("something else: %v", err)
 			}
-			if _, err := n.execute(mallory, batch(textArgument(d.where, d.there), textArgument(d.secret, "X-Word: mine"))); err != nil {
+			if _, err := n.execute(mallory, batch(textArgument(d.where, d.there), textArgument(d.secret, beforeSecrets[d.secret]+"X-Word: mine"))); err != nil {
 				t.Errorf("with the secret given anew: %v", err)
 			}
 			n.must(router.Request{Op: controller.OpSet, Path: path, Name: d.where, Value: model.String(d.here)})

@@ -69,7 +69,8 @@ var schema = &model.Schema{
 	},
 	Settings: slices.Concat([]model.Setting{
 		model.TextOption("address", model.DirectsSecrets, "Host of the agent, with its port if that is not 10050."),
-		model.Option(devices.SettingProfile, model.Plain, model.String(""), "Device profiles, separated by commas, which map item keys to points. Empty, or @system in the list, reads the health of a Linux or Windows host."),
+		// A profile's keys can have the agent send a secret macro anywhere.
+		model.Option(devices.SettingProfile, model.DirectsSecrets, model.String(""), "Device profiles, separated by commas, which map item keys to points. Empty, or @system in the list, reads the health of a Linux or Windows host."),
 		devices.WatchProcessesSetting,
 		model.Option("max_rows", model.Plain, model.Int64(1000), "Maximum number of rows per table, 1 to 10000."),
 		model.Option(settingCommands, model.Risk, model.String(""), "The system.run keys that may be sent, one per line, each after the agent's address and a space.").AtItsNode(),

@@ -78,7 +78,7 @@ func declaredMacros(p *profiles.Profile) (options declarations) {
 }
 
 // literals returns the texts that a profile has written into a key's parameters, and their parts, as
-// in user:password@host. Any may be a password: the import's --macro leaves no mark on its values.
+// in user:password@host. Any may be a password: one that is written into a key has no mark.
 func (k key) literals() (all []string) {
 	separates := func(c rune) bool { return strings.ContainsRune(` :@=&;?'"`, c) }
 	for _, p := range k.parameters {

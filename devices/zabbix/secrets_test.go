@@ -52,7 +52,7 @@ tables: {t: {discovery: "d[{$PW}]", index: "{#N}", columns: {name: {macro: "{#N}
 	}
 }
 
-// The import of 0.3.0 wrote passwords into keys, and --macro still does.
+// The import of 0.3.0 wrote passwords into keys.
 func TestPasswordsInKeysAreNotShown(t *testing.T) {
 	for _, key := range []string{`db["monitor","Tulip77x"]`, `db[tcp://monitor:Tulip77x@host]`, `db[[a,Tulip77x]]`, `system.run[db -pTulip77x]`} {
 		f := startFake(t, nil, map[string]string{"d": `[{"{#N}":"a"}]`})
