@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"banyan/internal/text/secrettext"
 	"banyan/model"
 )
 
@@ -84,26 +85,35 @@ func (r Redactor) Err(err error) error {
 
 var ordinaryWord = regexp.MustCompile(`^[a-z]{1,10}$`)
 
-// redact removes a device's secret settings from an error of its driver, which may quote a server.
-// It skips secrets that masking would reveal, because the reader could guess the masked text: a
-// word such as "password", or a part of another setting such as the user name.
+// redact removes a device's secrets from an error of its driver, which may quote a server.
 func (k kind) redact(err error, settings Settings) error {
 	if err == nil {
 		return nil
 	}
+	return SecretsOf(k.schema, settings).Err(err)
+}
+
+// SecretsOf returns a device's secret settings, and what looks like a secret in its other ones. It skips
+// secrets that masking would reveal, because the reader could guess the masked text: a word such as
+// "password", or a part of another setting such as the user name.
+func SecretsOf(schema *model.Schema, settings Settings) Redactor {
 	var secrets Redactor
 	var visible []string
-	for _, s := range k.schema.Settings {
-		switch {
+	for _, s := range schema.Settings {
+		switch text := settings[s.Name].Text(); {
 		case s.Type != model.TypeString:
 		case s.Secret:
-			secrets = append(secrets, secretParts(settings[s.Name].Text())...)
+			secrets = append(secrets, secretParts(text)...)
 		default:
-			visible = append(visible, settings[s.Name].Text())
+			at := secrettext.At(schema.Kind, s.Name, func(name string) model.Value { return settings[name] })
+			for _, found := range at.Secrets(text) {
+				secrets = append(secrets, secretParts(found)...)
+			}
+			visible = append(visible, at.Replace(text, "\n"))
 		}
 	}
 	shown := strings.Join(visible, "\n")
-	return slices.DeleteFunc(secrets, func(s string) bool { return ordinaryWord.MatchString(s) || strings.Contains(shown, s) }).Err(err)
+	return slices.DeleteFunc(secrets, func(s string) bool { return ordinaryWord.MatchString(s) || strings.Contains(shown, s) })
 }
 
 // secretParts returns the lines of a setting, and the values of those like "NAME=value" or

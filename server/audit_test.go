@@ -85,7 +85,7 @@ func TestAuditOfRequests(t *testing.T) {
 		{"reading the log", n.admin(), router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: audit.FunctionAudit}, nil},
 		{"a secret somewhere else", n.admin(), router.Request{Op: controller.OpCreate, Path: model.MustPath("/roles/r"), Kind: controller.KindRole, Arguments: []model.Argument{
 			{Name: auth.SettingRules, Value: auth.RulesValue([]access.Rule{rule("/btk_0123456789", model.RightView)})}}},
-			[]string{"admin create /roles/r: kind role rules=set | done"}},
+			[]string{`admin create /roles/r: kind role rules={"columns":[{"name":"pattern","type":"string"},{"name":"right","type":"string"}],"rows":[["/~masked~","view"]]} | done`}},
 	} {
 		before := n.store.AuditHead().Seq
 		_, _ = n.execute(test.who, test.q)

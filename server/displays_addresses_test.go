@@ -143,7 +143,7 @@ func TestDisplayReadsNoAddressOfAChannelThatIsNotThere(t *testing.T) {
 	n.must(setRequest("/system", auth.SettingAPIRate, model.Int64(0)))
 	var ending []string
 	for _, name := range []string{"gone", "quoted", "hidden"} {
-		createFromText(t, hamburg.Node, "/elsewhere/"+name, "webhook", "url=http://127.0.0.1:1/"+topicWord+name)
+		createFromText(t, hamburg.Node, "/elsewhere/"+name, "webhook", "url=http://127.0.0.1:1/"+topicWord+"-"+name)
 		createFromText(t, hamburg.Node, "/alerts/"+name, "alert", "watch=/elsewhere/"+name+":state", "when=true", "message={settings.url}")
 		raised := hamburg.alertOf(name, "the alert quotes the address", func(a *alerts.Alert) bool { return strings.Contains(a.Message, topicWord) })
 		if name == "quoted" {
@@ -163,7 +163,7 @@ func TestDisplayReadsNoAddressOfAChannelThatIsNotThere(t *testing.T) {
 	token := n.issue(n.admin(), lobby)
 
 	for _, c := range [][2]string{{"/api/v1/incidents", "quoted"}, {"/api/v1/alerts", "hidden"}, {"/api/v1/search?path=/hamburg/alerts", "gone"}} {
-		read, address := c[0], topicWord+c[1]
+		read, address := c[0], topicWord+"-"+c[1]
 		waittest.Until(t, "the administrator finds the address in "+read, func() bool { return strings.Contains(n.bodyOf(n.token, read), address) })
 		if got := n.bodyOf(token, read); strings.Contains(got, topicWord) {
 			t.Errorf("the display reads an address in %s: %.2000s", read, got)

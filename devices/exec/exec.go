@@ -108,7 +108,7 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 		values, err = parseOutput(r.output, d.options.points)
 	}
 	publish.Publish(d.options.updates(values, now))
-	return d.options.secrets.Err(err)
+	return d.options.suspected.Err(err)
 }
 
 // waitForSlot waits until the last run is over and the concurrency limit allows another program.

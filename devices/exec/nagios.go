@@ -161,7 +161,8 @@ func (p *plugin) Poll(ctx context.Context, publish devices.Publisher) error {
 	}
 	r.output = []byte(p.runner.options.secrets.Text(string(r.output)))
 	state, out := interpret(r, timeout)
-	out.Summary = r.withHint(out.Summary)
+	hide := p.runner.options.suspected.Text
+	out.Summary, out.Long, out.Problems = r.withHint(hide(out.Summary)), hide(out.Long), hide(out.Problems)
 	if !r.ended {
 		r.code = -1
 	}

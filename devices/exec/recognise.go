@@ -72,5 +72,5 @@ func (d *device) asPlugin(r result) (values map[string]model.Value, summary stri
 	if !d.plugin {
 		return nil, "", false
 	}
-	return values, fmt.Sprintf("%.*s", maxSummary, r.withHint(cmp.Or(d.options.secrets.Text(out.Summary), r.lastErrorLine, "the plugin printed no text"))), true
+	return values, fmt.Sprintf("%.*s", maxSummary, r.withHint(cmp.Or(d.options.suspected.Text(out.Summary), r.lastErrorLine, "the plugin printed no text"))), true
 }

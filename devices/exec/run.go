@@ -113,7 +113,7 @@ func run(ctx context.Context, o *options) (result, error) {
 	}
 	out.wait(outputWait)
 	stderr.wait(outputWait)
-	return resultOf(cmd, out, o.secrets.Text(string(stderr.captured())), exit)
+	return resultOf(cmd, out, o.suspected.Text(string(stderr.captured())), exit)
 }
 
 func errTimedOut() error {

@@ -73,7 +73,10 @@ type options struct {
 	arguments   []string
 	environment []string
 	secrets     devices.Redactor // the values of secret_environment
-	points      []point
+	// suspected also has what looks like a secret in arguments and environment. That may be wrong, so it is
+	// removed only from messages, and not from the names and values of measurements.
+	suspected devices.Redactor
+	points    []point
 }
 
 func parse(s devices.Settings, dir string) (options, error) {
@@ -118,6 +121,7 @@ func (o *options) parseCommand(s devices.Settings) error {
 		}
 		o.environment = append(o.environment, all...)
 	}
+	o.suspected = append(devices.SecretsOf(schema, s), o.secrets...)
 	return nil
 }
 

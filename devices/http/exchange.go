@@ -18,6 +18,7 @@ import (
 
 	"banyan/devices"
 	"banyan/internal/text/clip"
+	"banyan/internal/text/secrettext"
 	"banyan/model"
 )
 
@@ -183,7 +184,7 @@ func sameOrigin(a, b *url.URL) bool {
 // displayURL returns a URL without its credentials and query, which may be secret.
 func displayURL(u *url.URL) string {
 	bare := url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}
-	text := bare.String()
+	text := secrettext.Masked(bare.String())
 	return text[:min(len(text), 1024)]
 }
 

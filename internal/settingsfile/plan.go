@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"banyan/internal/picture"
+	"banyan/internal/text/secrettext"
 	"banyan/internal/text/yamlfile"
 	"banyan/model"
 )
@@ -18,6 +19,8 @@ type Options struct {
 	Secret func(name string) (string, bool)
 	// RenewSecrets overwrites secrets that are already set, if Secret has a value for them.
 	RenewSecrets bool
+	// RenewMasked sets a setting that may be as in the file, but whose present value has a masked secret.
+	RenewMasked bool
 	// Prune removes the contexts below the file's path that a file could define but this one does
 	// not.
 	Prune bool
@@ -94,6 +97,8 @@ type Plan struct {
 	Kept    int        // secrets that the file names but that are left unchanged
 	// Unchecked are the kept secrets of mounted contexts that may in fact be unset.
 	Unchecked []model.Address
+	// Masked are the settings that are left unchanged, although their masked secrets may differ from the file.
+	Masked []model.Address
 	// Unpruned are the other owners of the file's contexts, if it is pruned. Pruning covers only the
 	// owner of Scope.
 	Unpruned []string
@@ -332,15 +337,22 @@ func (p *planner) compare(existing *Context, s *Setting, v model.Value, e *Edit)
 	if effective.Equal(before) || existing != nil && isStoredAs(existing.Kind, s, effective, before) {
 		return
 	}
+	if existing != nil && p.leavesMasked(existing, s, effective, before) {
+		return
+	}
 	if existing.keeps(s.Name) { // the node ignores a reset
 		if v = effective; v.IsNone() {
 			return
 		}
 	}
 	e.Settings = append(e.Settings, model.Argument{Name: s.Name, Value: v})
-	change := difference{name: s.Name, after: valueText(effective, s)}
+	at := secrettext.Place{Kind: e.Kind, Setting: s.Name}
 	if existing != nil {
-		change.before = valueText(before, s)
+		at = existing.placeOf(s)
+	}
+	change := difference{name: s.Name, after: valueText(at.Masked(effective), s)}
+	if existing != nil {
+		change.before = valueText(at.Masked(before), s)
 	}
 	e.changes = append(e.changes, change)
 }

@@ -94,6 +94,8 @@ var folders = []folder{
 		above: "domain types hold a picture as bytes"},
 	{name: "internal/text/validtext", layer: 2, shared: true,
 		above: "model defines the values and errors that checked text becomes"},
+	{name: "internal/text/secrettext", layer: 2, shared: true,
+		above: "model defines the values in which secrets are masked"},
 	{name: "internal/text/severity", layer: 2, shared: true,
 		above: "model defines the severities that other programs' levels map to"},
 	{name: "internal/text/shipper", layer: 2, shared: true,

@@ -71,7 +71,7 @@ func (v *View) entry(c *tree.Context) (Entry, bool) {
 			continue
 		}
 		if v.Mask != nil {
-			value = v.Mask(model.Address{Path: c.Path, Name: definition.Name}, value)
+			value = v.Mask(c, definition.Name, value)
 		}
 		entry.Setting = append(entry.Setting, Setting{at, v.Relative(value)})
 	}

@@ -39,7 +39,7 @@ type View struct {
 	ID   uint64 // equal for equal selections, even across restarts
 	Root model.Path
 	// Mask, if set before the view is used, rewrites the value of each setting. It may call the tree.
-	Mask func(at model.Address, value model.Value) model.Value
+	Mask func(c *tree.Context, setting string, value model.Value) model.Value
 
 	tree      *tree.Tree
 	selection Selection

@@ -31,6 +31,7 @@ type ApplyFlags struct {
 	prune       bool
 	requireRows bool
 	dryRun      bool
+	comparing   bool // nothing is to be applied
 	queue       cli.QueueFlags
 }
 
@@ -48,7 +49,7 @@ BANYAN_SECRET_USERS_ALICE_PASSWORD. Secrets that are already set are left unchan
 a {secret: NAME, optional: true} that is not found.`
 
 func newDiff(c *cli.Invocation) *cobra.Command {
-	f := &ApplyFlags{}
+	f := &ApplyFlags{comparing: true}
 	cmd := &cobra.Command{
 		Use:   "diff FILE",
 		Short: "Show what applying a settings file would change",
@@ -143,7 +144,9 @@ func Plan(ctx context.Context, c *cli.Invocation, name string, f *ApplyFlags) (c
 	}
 	var plan *settingsfile.Plan
 	if err == nil {
-		plan, err = compareFile(ctx, c, client, file, state, settingsfile.Options{Secret: secrets.lookup, RenewSecrets: f.renew, Prune: f.prune, AllowEmptyLists: !f.requireRows})
+		plan, err = compareFile(ctx, c, client, file, state, settingsfile.Options{
+			Secret: secrets.lookup, RenewSecrets: f.renew, RenewMasked: !f.comparing, Prune: f.prune, AllowEmptyLists: !f.requireRows,
+		})
 	}
 	if err != nil {
 		stop()

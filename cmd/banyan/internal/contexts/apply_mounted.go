@@ -38,6 +38,9 @@ func compareFile(ctx context.Context, c *cli.Invocation, client *cli.Client, fil
 		unchecked = append(unchecked, secret.Path)
 	}
 	noteUnknownSecrets(c, state, slices.Compact(unchecked), reasons, "they are left as they are, unless you give them with --renew-secrets")
+	if len(plan.Masked) > 0 {
+		c.Note("Masked secrets are not compared, as in %s (%d in all). `banyan apply` sets them again.", plan.Masked[0], len(plan.Masked))
+	}
 	for _, list := range plan.EmptyLists {
 		c.Note("Warning: %s has no rows, so --prune removes all that it once listed.", cli.Clean(list))
 	}

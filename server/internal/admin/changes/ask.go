@@ -76,7 +76,7 @@ func (s *Service) answerOwn(ctx context.Context, v *viewer, q *query) (*answer, 
 		steps, err := s.plan(ctx, v, q)
 		a := &answer{}
 		for _, st := range steps {
-			a.Rows = append(a.Rows, shorten(st.row, maxListedValue))
+			a.Rows = append(a.Rows, s.shorten(st.row, maxListedValue))
 		}
 		return a, err
 	}

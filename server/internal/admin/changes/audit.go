@@ -35,7 +35,7 @@ func (s *Service) Replaced(ctx context.Context, who access.Principal, rows []sto
 		for _, i := range indexes[target{c.at.time, c.Op, c.Path.String()}] {
 			isAnother := c.record.Source == batchid.Single && c.record.Batch != batchOf(access.Person{}, rows[i].Request, c.at.time)
 			if r, visible := v.rowOf(c); visible && !isAnother && !c.TooLarge {
-				texts[i] = oldText(shorten(r, audit.MostShown), rows[i].Name)
+				texts[i] = oldText(s.shorten(r, audit.MostShown), rows[i].Name)
 			}
 		}
 	})

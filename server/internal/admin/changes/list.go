@@ -79,7 +79,7 @@ func (s *Service) list(ctx context.Context, v *viewer, q *query) (*answer, error
 		if q.ID == c.id {
 			maxValue = maxSingleValue
 		}
-		a.Rows = append(a.Rows, shorten(r, maxValue))
+		a.Rows = append(a.Rows, s.shorten(r, maxValue))
 		if len(a.Rows) > q.Limit {
 			a.truncate(q.Limit)
 		}

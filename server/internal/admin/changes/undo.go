@@ -10,6 +10,7 @@ import (
 	"banyan/access"
 	"banyan/internal/batchid"
 	"banyan/internal/settingsfile"
+	"banyan/internal/text/secrettext"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -224,7 +225,7 @@ func (s *Service) send(ctx context.Context, who access.Principal, q *query, step
 	request.Document = documentOf(q)
 	for _, r := range steps {
 		request.Edits = append(request.Edits, editOf(r, func(it *item) model.Value {
-			if it.Secret {
+			if it.Secret || secrettext.HasMask(it.New.Value) {
 				return model.Value{} // its name is enough to check the right to set it
 			}
 			return it.New.Value

@@ -1,13 +1,14 @@
 package changes
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	"banyan/access"
 	"banyan/internal/text/clip"
+	"banyan/internal/text/secrettext"
 	"banyan/model"
-	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/references"
 	"banyan/store"
@@ -85,6 +86,7 @@ func (v *viewer) filterRemote(a *answer, q *query) {
 	for _, r := range a.Rows {
 		isAskedFor := q.Related || r.Dependant || containsAny(q.Paths, r.Path)
 		if isAskedFor && v.filter(&r, nil) {
+			v.maskSecrets(&r) // its owner may not have
 			visible = append(visible, r)
 		}
 	}
@@ -211,19 +213,40 @@ func (s *Service) subjectsOf(c *change) (subject, former *access.Subject) {
 	return read(after), read(before)
 }
 
-// shorten cuts a row's long values, and hides any that looks like a token, whichever setting it is in.
-func shorten(r row, limit int) row {
+// maskSecrets masks what looks like a secret in a row's values, for every reader. A plugin's arguments are
+// also read as those of an unknown one, since it may have been another at the time.
+func (s *Service) maskSecrets(r *row) {
+	present := func(string) model.Value { return model.Value{} }
+	if c, there := s.cfg.Tree.Lookup(r.Path); there {
+		present = c.SettingNamed
+	}
+	given := func(name string) model.Value {
+		if at := slices.IndexFunc(r.Items, func(it item) bool { return it.field == field{Name: name} }); at >= 0 {
+			return model.String(cmp.Or(r.Items[at].New.Text(), r.Items[at].Old.Text()))
+		}
+		return present(name)
+	}
+
 	r.Items = slices.Clone(r.Items)
 	for i := range r.Items {
 		it := &r.Items[i]
+		known, unknown := secrettext.At(r.Kind, it.Name, given), secrettext.Place{Kind: r.Kind, Setting: it.Name}
+		if it.Sort != sortTag {
+			it.Old.Value = unknown.Masked(known.Masked(it.Old.Value))
+			it.New.Value = unknown.Masked(known.Masked(it.New.Value))
+		}
+	}
+}
+
+// shorten masks the secrets in a row's values, and cuts the long ones.
+func (s *Service) shorten(r row, limit int) row {
+	s.maskSecrets(&r)
+	for i := range r.Items {
+		it := &r.Items[i]
 		for _, value := range []*model.Value{&it.Old.Value, &it.New.Value} {
-			isText := value.Type() == model.TypeString
 			switch {
-			case isText && looksLikeToken(value.Text()):
-				*value = model.String("(it contains a token)")
-				it.Truncated = true
 			case value.Size() <= limit:
-			case isText:
+			case value.Type() == model.TypeString:
 				*value = model.String(clip.Marked(value.Text(), limit, "…"))
 				it.Truncated = true
 			default:
@@ -232,9 +255,4 @@ func shorten(r row, limit int) row {
 		}
 	}
 	return r
-}
-
-func looksLikeToken(text string) bool {
-	text = strings.ToLower(text)
-	return slices.ContainsFunc(auth.SecretPrefixes, func(prefix string) bool { return strings.Contains(text, prefix) })
 }

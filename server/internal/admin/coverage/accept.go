@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"banyan/internal/invalid"
+	"banyan/internal/text/secrettext"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/tree"
@@ -48,7 +49,7 @@ type acceptance struct {
 
 func parseAcceptance(at model.Path, get func(string) model.Value) (*acceptance, error) {
 	const hint = "write it like /devices/lab, /sites/berlin"
-	a := &acceptance{at: at, aspect: get("aspect").Text(), reason: strings.TrimSpace(get("reason").Text())}
+	a := &acceptance{at: at, aspect: get("aspect").Text(), reason: secrettext.Masked(strings.TrimSpace(get("reason").Text()))}
 	for i, text := range controller.SplitList(get("paths").Text()) {
 		path, err := model.ParsePath(text)
 		if err != nil {

@@ -191,10 +191,12 @@ func (s *Service) rootOf(node model.NodeID, path model.Path) (root model.Path, k
 	}
 }
 
-// sameSettings reports whether two contexts have equal settings, other than their authors.
+// sameSettings reports whether two contexts have equal settings, other than their authors and the secrets
+// in them, which only one of the two may show.
 func sameSettings(a, b *tree.Context) bool {
+	masked := func(c *tree.Context, name string) model.Value { return router.Masked(c, name, c.SettingNamed(name)) }
 	return a.Schema.Kind == b.Schema.Kind && !slices.ContainsFunc(a.Schema.Settings, func(s model.Setting) bool {
 		isAuthor := s.Name == runas.SettingAuthor || s.Name == runas.SettingPrincipal
-		return !isAuthor && b.Schema.SettingIndex(s.Name) >= 0 && !a.SettingNamed(s.Name).Equal(b.SettingNamed(s.Name))
+		return !isAuthor && b.Schema.SettingIndex(s.Name) >= 0 && !masked(a, s.Name).Equal(masked(b, s.Name))
 	})
 }

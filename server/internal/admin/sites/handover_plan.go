@@ -9,6 +9,7 @@ import (
 	"banyan/access"
 	"banyan/devices"
 	"banyan/internal/batchid"
+	"banyan/internal/text/secrettext"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/apiv1"
@@ -248,7 +249,7 @@ func (h *handover) planDevice(ctx context.Context) error {
 	}
 
 	h.dropUnsetSecrets(ctx)
-	return h.addSecrets()
+	return h.addSecrets(h.takeMasked())
 }
 
 // planTags turns an inherited tag into the device's own if the new place lacks its key, so that the same
@@ -299,10 +300,31 @@ func (h *handover) copyOf(c *tree.Context, at model.Path) router.Edit {
 	return e
 }
 
-func (h *handover) addSecrets() error {
+// takeMasked takes the settings out of the new device that the old node has masked, and returns their names.
+// They are asked for like secrets.
+func (h *handover) takeMasked() (names []string) {
+	h.create.Settings = slices.DeleteFunc(h.create.Settings, func(a model.Argument) bool {
+		if !secrettext.HasMask(a.Value) {
+			return false
+		}
+		names = append(names, a.Name)
+		h.note(&h.old[0], references.Note{Setting: a.Name, Outcome: references.NotRewritten, Before: a.Value.String(), Detail: "it has a secret: give its whole value again"})
+		return true
+	})
+	h.secrets = append(h.secrets, names...)
+	return names
+}
+
+func (h *handover) addSecrets(masked []string) error {
 	given := h.q.GetSecrets()
 	schema := h.cfg.Kinds[h.create.Kind].Schema
 	answered := len(given) > 0 || h.q.GetNoSecrets()
+	if at := slices.IndexFunc(masked, func(name string) bool { return given[name] == "" }); at >= 0 && (answered || !h.q.GetDryRun()) {
+		return &model.Error{
+			Kind: model.KindInvalid, Detail: masked[at] + " has a secret, which cannot be read from the old node",
+			Remedy: "give its whole value, as with --secret " + masked[at] + "=FILE",
+		}
+	}
 	if len(h.secrets) > 0 && !answered && !h.q.GetDryRun() {
 		return &model.Error{
 			Kind: model.KindInvalid, Detail: "secrets cannot be read from the old node, and the device may have " + strings.Join(h.secrets, ", "),
@@ -312,7 +334,7 @@ func (h *handover) addSecrets() error {
 
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		i := schema.SettingIndex(name)
-		if i < 0 || !schema.Settings[i].Secret {
+		if i < 0 || !schema.Settings[i].Secret && !slices.Contains(masked, name) {
 			return model.Errorf(model.KindInvalid, "a device of the kind %s has no secret %.64q", schema.Kind, name)
 		}
 		value, err := model.ParseText(schema.Settings[i].Type, given[name])

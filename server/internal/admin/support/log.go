@@ -12,6 +12,7 @@ import (
 	"banyan/internal/invalid"
 	"banyan/internal/logging"
 	"banyan/internal/logging/keptlog"
+	"banyan/internal/text/secrettext"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 
@@ -94,7 +95,7 @@ func (p *page) add(e keptlog.Entry) bool {
 func fieldsText(fields [][2]string) string {
 	pairs := make([]string, len(fields))
 	for i, field := range fields {
-		value := field[1]
+		value := secrettext.Masked(field[1])
 		if quoted := strconv.Quote(value); value == "" || strings.Contains(value, " ") || len(quoted) != len(value)+2 {
 			value = quoted
 		}

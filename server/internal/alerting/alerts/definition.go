@@ -11,6 +11,8 @@ import (
 	"banyan/devices"
 	"banyan/internal/condition"
 	"banyan/internal/invalid"
+	"banyan/internal/text/clip"
+	"banyan/internal/text/secrettext"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/alerts/corrective"
@@ -168,6 +170,7 @@ func (s *spec) parseTexts(get func(string) model.Value) error {
 		if len(*into) > lifecycle.MaxMessageBytes {
 			return model.Errorf(model.KindInvalid, "the %s has %d bytes; the limit is %d", name, len(*into), lifecycle.MaxMessageBytes)
 		}
+		*into = clip.Prefix(secrettext.Masked(*into), lifecycle.MaxMessageBytes) // every alert has a copy
 	}
 	when := get(settingWhen).Text()
 	query := get(series.SettingQuery).Text()
@@ -258,7 +261,7 @@ func (s *spec) parseVariables(get func(string) model.Value) (err error) {
 		}
 	}
 
-	s.message, err = template.Parse(cmp.Or(get(settingMessage).Text(), usual), variableNames)
+	s.message, err = template.Parse(cmp.Or(secrettext.Masked(get(settingMessage).Text()), usual), variableNames)
 	return invalid.In(settingMessage, err)
 }
 
@@ -282,7 +285,7 @@ func (s *spec) parseQuery(get func(string) model.Value) (err error) {
 	}
 	s.policy.Sampled = s.rule.Alerting != nil
 	s.ownMessage = get(settingMessage).Text() != ""
-	s.message, err = template.Parse(cmp.Or(get(settingMessage).Text(), s.rule.Message()), series.Placeholders)
+	s.message, err = template.Parse(cmp.Or(secrettext.Masked(get(settingMessage).Text()), s.rule.Message()), series.Placeholders)
 	return invalid.In(settingMessage, err)
 }
 
@@ -318,7 +321,7 @@ func (s *spec) parseEvents(get func(string) model.Value) (err error) {
 		}
 	}
 
-	s.message, err = template.Parse(cmp.Or(get(settingMessage).Text(), "{message}"), eventNames)
+	s.message, err = template.Parse(cmp.Or(secrettext.Masked(get(settingMessage).Text()), "{message}"), eventNames)
 	return invalid.In(settingMessage, err)
 }
 

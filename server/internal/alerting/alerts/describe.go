@@ -13,6 +13,7 @@ import (
 	"banyan/server/internal/alerting/alerts/template"
 	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/subjects"
 	"banyan/tree"
 )
@@ -247,4 +248,16 @@ func (e *engine) regrade(in *instance, severity model.Severity) {
 		in.Regrade(e.step(in, nil), was)
 		e.markDirty(in)
 	}
+}
+
+// maskedSetting masks what looks like a secret in a setting that a condition or a message refers to.
+func (e *engine) maskedSetting(path model.Path, name string, v model.Value) model.Value {
+	if v.Type() != model.TypeString {
+		return v
+	}
+	c, there := e.Tree.Lookup(path)
+	if !there {
+		return model.Value{}
+	}
+	return router.Masked(&c, name, v)
 }

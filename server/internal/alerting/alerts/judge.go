@@ -336,6 +336,8 @@ func (e *engine) siblingValues(in *instance, sort model.EntrySort, names []strin
 		case !there || r.Setting != (sort == model.EntrySetting) || !in.def.author.sees(e.decider, in.path, in.kind, sort, name):
 		case r.Sample.Quality.Level != model.Good:
 			in.lacksOtherInput = true
+		case r.Setting:
+			found[name] = template.Opaque(e.maskedSetting(in.path, name, r.Sample.Value))
 		default:
 			found[name] = template.Opaque(r.Sample.Value)
 		}

@@ -9,6 +9,7 @@ import (
 
 	"banyan/internal/invalid"
 	"banyan/internal/net/egress"
+	"banyan/internal/text/secrettext"
 	"banyan/server/internal/alerting/notify/inbound"
 	"banyan/server/internal/alerting/notify/message"
 	"banyan/server/internal/alerting/notify/transport"
@@ -107,6 +108,9 @@ func secretsOf(get settings) []string {
 	if _, rest, ok := strings.Cut(get(transport.SettingSecretURL).Text(), "://"); ok {
 		_, path, _ := strings.Cut(rest, "/")
 		secrets = append(secrets, strings.Split(path, "?")...)
+	}
+	for _, name := range []string{transport.SettingURL, transport.SettingTemplate, transport.SettingOAuthURL, message.SettingTitle, message.SettingText} {
+		secrets = append(secrets, secrettext.Place{Kind: KindWebhook, Setting: name}.Secrets(get(name).Text())...)
 	}
 	for line := range strings.Lines(get(transport.SettingHeaders).Text()) {
 		_, value, _ := strings.Cut(line, ":")

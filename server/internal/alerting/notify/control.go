@@ -10,6 +10,7 @@ import (
 
 	"banyan/access"
 	"banyan/internal/invalid"
+	"banyan/internal/text/secrettext"
 	"banyan/internal/text/yamlfile"
 	"banyan/model"
 	"banyan/server/internal/alerting/notify/message"
@@ -140,7 +141,8 @@ func (s *Service) preview(ctx context.Context, at *tree.Context, given controlle
 	if err != nil {
 		return nil, err
 	}
-	return []model.Argument{{Name: "title", Value: model.String(n.Title)}, {Name: "text", Value: model.String(n.Text)}, {Name: "body", Value: model.String(body)}}, nil
+	shown := func(text string) model.Value { return model.String(secrettext.Masked(text)) } // a template may have a key
+	return []model.Argument{{Name: "title", Value: shown(n.Title)}, {Name: "text", Value: shown(n.Text)}, {Name: "body", Value: shown(body)}}, nil
 }
 
 var deliveryColumns = []model.Column{

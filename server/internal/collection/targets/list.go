@@ -10,6 +10,7 @@ import (
 	"banyan/devices"
 	"banyan/internal/net/egress"
 	"banyan/internal/prometheus/promtargets"
+	"banyan/internal/text/secrettext"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
@@ -58,7 +59,7 @@ func (l *list) refresh(ctx context.Context) (time.Duration, error) {
 	case len(problems) > 0:
 		state, detail = stateIncomplete, summary(problems)
 	}
-	detail = strings.ToValidUTF8(fmt.Sprintf("%.*s", maxDetail, detail), "?")
+	detail = strings.ToValidUTF8(fmt.Sprintf("%.*s", maxDetail, secrettext.Masked(detail)), "?")
 	if ctx.Err() == nil {
 		l.publish(state, detail)
 	}
@@ -94,8 +95,12 @@ func (l *list) syncDevices(ctx context.Context, c *tree.Context) (problems []str
 
 	r := &round{list: l, settings: s, author: author.Principal, partial: len(failures) > 0, invalid: map[identity]bool{}}
 	for _, t := range found.Invalid {
-		r.invalid[identity{t.Job, t.Instance, ""}] = true
+		r.invalid[identity{t.Job, withoutSecrets(t.Instance), ""}] = true
 		r.problems = append(r.problems, t.Err.Error())
+	}
+	for i := range found.Targets {
+		t := &found.Targets[i]
+		t.Instance, t.Labels = withoutSecrets(t.Instance), withoutSecrets(t.Labels)
 	}
 	r.apply(ctx, found.Targets, controller.DirectlyBelow(l.Tree, l.path))
 	if r.partial {

@@ -5,12 +5,14 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"banyan/access"
 	"banyan/devices"
 	"banyan/devices/prometheus"
 	"banyan/internal/prometheus/promtargets"
+	"banyan/internal/text/secrettext"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -41,8 +43,18 @@ type round struct {
 func targetOf(device *tree.Context) promtargets.Target {
 	return promtargets.Target{
 		URL: device.SettingNamed("url").Text(), Job: device.SettingNamed("job").Text(),
-		Instance: device.SettingNamed("instance").Text(), Labels: device.SettingNamed("labels").Text(),
+		Instance: withoutSecrets(device.SettingNamed("instance").Text()), Labels: withoutSecrets(device.SettingNamed("labels").Text()),
 	}
+}
+
+// withoutSecrets returns the text of labels, which every viewer of a series reads, without the secrets of
+// the URLs in it. A short hash stands for them, so that targets which differ only in a secret stay apart.
+func withoutSecrets(labels string) string {
+	if !strings.ContainsAny(labels, "?@/") {
+		return labels
+	}
+	sum := sha256.Sum256([]byte(labels))
+	return secrettext.Place{}.Replace(labels, fmt.Sprintf("{%x}", sum[:2]))
 }
 
 // identity is what tells targets apart in PromQL.

@@ -167,7 +167,7 @@ func auditCells(r *store.AuditRow) []model.Value {
 	}
 	cells := []model.Value{model.Int64(int64(r.Seq)), model.Instant(r.Time)}
 	for _, text := range []string{
-		r.Who, r.From, r.Operation, r.Path, r.Name, r.What, r.Decision, r.Outcome, request, r.Revision.String(), hex.EncodeToString(r.Hash[:]),
+		r.Who, r.From, r.Operation, r.Path, r.Name, WithoutSecrets(r.Name, r.What), r.Decision, r.Outcome, request, r.Revision.String(), hex.EncodeToString(r.Hash[:]),
 	} {
 		cells = append(cells, model.String(text))
 	}

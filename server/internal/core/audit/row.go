@@ -1,10 +1,12 @@
 package audit
 
 import (
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
+	"banyan/internal/text/secrettext"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/store"
@@ -34,6 +36,22 @@ func Text(text string) string {
 		return c
 	}, text)
 	return controller.Clip(text, store.MaxAuditText)
+}
+
+// WithoutSecrets returns a row's What with its secrets masked, in case it was written before they were
+// recognized. name is the row's Name.
+func WithoutSecrets(name, what string) string {
+	at, text := secrettext.Place{Setting: name}, what
+	if name == "arguments" || strings.Contains(what, " arguments=") { // Text has replaced their line breaks
+		at.Setting = "arguments"
+		text = strings.NewReplacer("?", "\n", " arguments=", " arguments=\n").Replace(what)
+	}
+
+	standsForOne := func(secret string) bool { return secret == "set" || secret == "default" }
+	if strings.Contains(what, secrettext.Mask) || len(slices.DeleteFunc(at.Secrets(text), standsForOne)) == 0 {
+		return what
+	}
+	return Text(strings.ReplaceAll(at.Replace(text, secrettext.Mask), " arguments=\n", " arguments="))
 }
 
 // FailedText returns the outcome text for an error. It omits the details of internal errors.

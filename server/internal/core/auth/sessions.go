@@ -34,10 +34,6 @@ const (
 	DisplayPrefix = "bds_"
 )
 
-// SecretPrefixes are the lower-case prefixes of all secrets that Banyan generates, including
-// invitations and recovery keys.
-var SecretPrefixes = []string{SessionPrefix, TokenPrefix, DisplayPrefix, "banyan1.", "bcl_", "age-secret-key-"}
-
 // TokenHash is the SHA-256 of a token. Only the hash is stored.
 type TokenHash [sha256.Size]byte
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"banyan/access"
+	"banyan/internal/text/secrettext"
 	"banyan/model"
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/auth"
@@ -27,7 +28,7 @@ func WhereFrom(ctx context.Context, who access.Principal) string {
 func (r *Router) auditRow(ctx context.Context, who access.Principal, q *Request, outcome string) store.Audit {
 	return store.Audit{
 		Who: audit.Text(auth.Actor(ctx, who)), From: audit.Text(WhereFrom(ctx, who)), Operation: q.Op.String(), Path: q.Path.String(), Name: audit.Text(q.Name),
-		What: audit.Text(r.auditWhat(q)), Decision: audit.Text(r.auditDecision(who, q)), Outcome: audit.Text(outcome), Request: q.ID,
+		What: audit.Text(r.auditWhat(q)), Decision: audit.Text(r.auditDecision(who, q)), Outcome: audit.Text(secrettext.Masked(outcome)), Request: q.ID,
 	}
 }
 
@@ -80,15 +81,18 @@ func (r *Router) auditDecision(who access.Principal, q *Request) string {
 // auditWhat summarizes the change. It includes a value only if that is known not to be secret.
 func (r *Router) auditWhat(q *Request) string {
 	var schema *model.Schema
+	var program string // a plugin's, which decides what its arguments mean
 	if c, there := r.tree.Lookup(q.Path); there {
-		schema = c.Schema
+		schema, program = c.Schema, c.SettingNamed("program").Text()
 	}
+	program = controller.ArgumentsOf(q.Arguments).Text("program", program)
+
 	switch q.Op {
 	case controller.OpApply:
 		return strconv.Itoa(len(q.Edits)) + " edits"
 	case controller.OpSet:
 		if q.Name == "" {
-			what := redact.Settings(schema, q.Arguments)
+			what := redact.Settings(schema, program, q.Arguments)
 			if q.edit != nil && q.edit.Location != nil {
 				what += " position=" + cmp.Or(q.edit.Location.String(), "none")
 			}
@@ -97,7 +101,7 @@ func (r *Router) auditWhat(q *Request) string {
 			}
 			return strings.TrimSpace(what)
 		}
-		return redact.Setting(schema, q.Name, q.Value)
+		return redact.Setting(schema, program, q.Name, q.Value)
 	case controller.OpCall:
 		return redact.Arguments(schema, q.Name, q.Arguments)
 	case controller.OpCreate:
@@ -109,7 +113,7 @@ func (r *Router) auditWhat(q *Request) string {
 		if k, known := r.Kinds[q.Kind]; known {
 			schema = k.Schema
 		}
-		return what + redact.Settings(schema, q.Arguments)
+		return what + redact.Settings(schema, program, q.Arguments)
 	case controller.OpMove:
 		return audit.MovedTo + q.edit.To.String()
 	case controller.OpRemove:

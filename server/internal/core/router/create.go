@@ -79,9 +79,14 @@ func (r *Router) proposeCreate(ctx context.Context, who access.Principal, q *Req
 		}
 	}
 
+	settings, err := unmasked(nil, q.Arguments)
+	if err != nil {
+		return nil, err
+	}
+
 	p := r.proposal(who, controller.OpCreate, q.Path)
 	p.Schema = kind.Schema
-	p.Settings = slices.Clone(q.Arguments)
+	p.Settings = settings
 	_, p.Source = batchid.Of(q.ID)
 	if err := isolation.Admit(p, r.Kinds); err != nil {
 		return nil, err

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"banyan/access"
+	"banyan/internal/text/secrettext"
 	"banyan/model"
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/controller"
@@ -304,6 +305,7 @@ func (f *rewriter) note(c *tree.Context, n references.Note) {
 	}
 
 	n.Node, n.Path = f.base.node, c.Path
+	n.Before, n.After = secrettext.Masked(n.Before), secrettext.Masked(n.After)
 	if moved, moves := f.moved.NewPath(c.Path); moves && !f.q.DryRun {
 		n.Path = moved
 	}

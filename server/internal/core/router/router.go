@@ -260,6 +260,9 @@ func (r *Router) May(who access.Principal, op controller.Op, c *tree.Context, na
 
 // forwardAndWait forwards a request, and waits briefly for its effect to be mirrored here.
 func (r *Router) forwardAndWait(ctx context.Context, who access.Principal, q *Request, shown func(*Response) bool) (Response, error) {
+	if err := r.unmaskForwarded(q); err != nil {
+		return Response{}, err
+	}
 	if q.validateOnly {
 		return Response{}, errNotForwarded
 	}

@@ -87,10 +87,15 @@ func (r *Router) SetSetting(ctx context.Context, who access.Principal, q *Reques
 
 // proposeSet validates new settings of a local context. Rights and types have been checked.
 func (r *Router) proposeSet(ctx context.Context, who access.Principal, c *tree.Context, settings []model.Argument) (*controller.Proposal, error) {
+	settings, err := unmasked(c, settings)
+	if err != nil {
+		return nil, err
+	}
+
 	p := r.proposal(who, controller.OpSet, c.Path)
 	p.At = r.Commits.Store.AsStored(c)
 	p.Schema = c.Schema
-	p.Settings = slices.Clone(settings)
+	p.Settings = settings
 	if err := isolation.Admit(p, r.Kinds); err != nil {
 		return nil, err
 	}

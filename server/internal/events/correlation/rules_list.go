@@ -53,7 +53,7 @@ func (n *Correlation) tableOf(by access.Principal, kind string, columns []model.
 			value := model.Value{}
 			switch setting := c.Schema.SettingIndex(column.Name) >= 0; {
 			case setting && n.seesEntry(by, c, column.Name, model.EntrySetting):
-				value = c.SettingNamed(column.Name)
+				value = n.Router.ShownAt(by, model.Address{Path: c.Path, Name: column.Name}, c.SettingNamed(column.Name))
 			case !setting && n.seesEntry(by, c, column.Name, model.EntryVariable):
 				value = n.Variable(c.Path, column.Name)
 			}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"banyan/model"
+	"banyan/server/internal/core/audit"
 	"banyan/store"
 )
 
@@ -50,4 +51,17 @@ func isReference(schema *model.Schema, function, name string) bool {
 	}
 	i := schema.SettingIndex(name)
 	return i >= 0 && schema.Settings[i].Type == model.TypeRef
+}
+
+// FieldValue returns the value of an event's field for a reader. The events of users' actions that were
+// stored before secrets were recognized may quote one.
+func FieldValue(e *model.KeptEvent, field *model.Argument) model.Value {
+	if e.Name != EventAct || field.Name != "what" || field.Value.Type() != model.TypeString {
+		return field.Value
+	}
+	name := ""
+	if at := slices.IndexFunc(e.Fields, func(f model.Argument) bool { return f.Name == "name" }); at >= 0 {
+		name = e.Fields[at].Value.Text()
+	}
+	return model.String(audit.WithoutSecrets(name, field.Value.Text()))
 }

@@ -6,6 +6,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/events/eventrecorder"
 )
 
 // classOf returns an event's class. counts is false if the event lacks the requested numeric field.
@@ -33,7 +34,7 @@ const fieldPrefix = "fields."
 func fieldNamed(e *model.KeptEvent, name string) model.Value {
 	for i := range e.Fields {
 		if e.Fields[i].Name == name[len(fieldPrefix):] {
-			return e.Fields[i].Value
+			return eventrecorder.FieldValue(e, &e.Fields[i])
 		}
 	}
 	return model.Value{}

@@ -11,6 +11,7 @@ import (
 	"banyan/pki"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/subjects"
 	"banyan/tree"
 	"banyan/tree/subscription"
@@ -44,10 +45,15 @@ func (l *Links) Exported(at *tree.Context) (*subscription.View, *access.Selectio
 	selected = selected.In(l.Config.Subjects)
 	// The key identifies the view to the peer, and is stable across restarts. It depends on this node's
 	// secret, because a plain hash would let a peer confirm a guess of the patterns.
-	view := subscription.NewView(l.Tree, root, subscription.KeyedExport(selected, l.Config.Sealer.Name(root.String()+"\n"+selected.Key())))
+	// Its last line makes a consumer replace the settings that it got before secrets were masked.
+	key := l.Config.Sealer.Name(root.String() + "\n" + selected.Key() + "\nmasked secrets")
+	view := subscription.NewView(l.Tree, root, subscription.KeyedExport(selected, key))
+	view.Mask = router.Masked
 	if !selected.Shows(access.EverythingBelow(model.Root)) {
 		sight := subjects.Sight{Tree: l.Tree, Sees: selected.Shows}
-		view.Mask = func(at model.Address, v model.Value) model.Value { return sight.Setting(l.Config.Subjects, at, v) }
+		view.Mask = func(c *tree.Context, name string, v model.Value) model.Value {
+			return sight.Setting(l.Config.Subjects, model.Address{Path: c.Path, Name: name}, router.Masked(c, name, v))
+		}
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -8,6 +8,7 @@ import (
 
 	"banyan/internal/condition"
 	"banyan/model"
+	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/core/tags"
 	"banyan/server/internal/reporting/reports/document"
@@ -136,6 +137,9 @@ func (r *run) current(s *subject, name string) reading {
 	now, exists := r.cfg.Tree.Read(model.Address{Path: s.Path, Name: name})
 	if !exists { // it has just been removed
 		now.Sample.Quality.Level = model.Bad
+	}
+	if now.Setting { // a report is stored and sent, whoever has made it
+		now.Sample.Value = router.Masked(&s.Context, name, now.Sample.Value)
 	}
 	value := r.cfg.Router.ShownAt(r.who, model.Address{Path: s.Path, Name: name}, now.Sample.Value)
 	if to, inside := value.Ref(); inside {

@@ -124,7 +124,7 @@ func eventMessages(f *search.Filter, events []model.KeptEvent) []*apiv1.Event {
 			m.Path = ""
 		}
 		for _, field := range e.Fields {
-			v := f.Node.Router.Shown(f.Who, field.Value)
+			v := f.Node.Router.Shown(f.Who, eventrecorder.FieldValue(e, &field))
 			m.Fields = append(m.Fields, &apiv1.EventField{Name: field.Name, Type: v.Type().String(), Value: toValue(v)})
 		}
 		out[i] = m

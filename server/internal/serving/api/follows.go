@@ -62,7 +62,9 @@ func (f *viewCache) acquire(p *auth.Policies, who access.Principal, path model.P
 	v := &followedView{View: subscription.NewView(f.tree, model.Root, selection), key: key, path: path, users: 1}
 	if !selection.sees(access.EverythingBelow(model.Root)) {
 		sight := subjects.Sight{Tree: f.tree, Sees: selection.sees}
-		v.Mask = func(at model.Address, value model.Value) model.Value { return sight.Setting(p.Subjects, at, value) }
+		v.Mask = func(c *tree.Context, name string, value model.Value) model.Value {
+			return sight.Setting(p.Subjects, model.Address{Path: c.Path, Name: name}, value)
+		}
 	}
 	f.Views[key] = v
 	return v, nil

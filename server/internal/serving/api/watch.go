@@ -281,7 +281,7 @@ func (w *Watch) Samples(to sink) error {
 			continue
 		}
 		r := w.reading(index, u, conflated)
-		r.Sample.Value = w.API.Router.ShownAt(w.Caller.Principal, w.addresses[index], r.Sample.Value)
+		r.Sample.Value = w.API.Router.Shown(w.Caller.Principal, r.Sample.Value)
 		if !sameReading(&r, &w.lastSent[index]) {
 			w.lastSent[index] = r
 			out = append(out, toReading(r))

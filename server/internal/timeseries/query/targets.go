@@ -10,6 +10,7 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
+	"banyan/internal/text/secrettext"
 	"banyan/model"
 
 	common "github.com/prometheus/common/model"
@@ -89,7 +90,7 @@ func (l *listing) variablesOf(kind, name string) []variable {
 func (l *listing) activeTarget(v *variable) activeTarget {
 	device := v.path.Parent()
 	up := l.visible(v.path, v.Name)
-	address := l.visible(device, "url").Value.Text()
+	address := secrettext.Masked(l.visible(device, "url").Value.Text())
 	t := activeTarget{
 		ScrapePool: cmp.Or(l.poolOf(device.Parent()), v.label(labelJob)), ScrapeURL: address, GlobalURL: address, Source: device.String(),
 		LastScrape: up.Source.Std(), LastScrapeDuration: l.visible(v.path, "scrape_duration_seconds").Value.Float64(),

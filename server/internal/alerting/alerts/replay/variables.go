@@ -9,6 +9,7 @@ import (
 
 	"banyan/access"
 	"banyan/internal/condition"
+	"banyan/internal/text/secrettext"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/core/controller"
@@ -132,7 +133,7 @@ func (r *run) load(ctx context.Context, s *Source, w *watched, vars, settings []
 		entity := access.Entity{Path: w.at.Path, Kind: w.context.Schema.Kind, Sort: model.EntrySetting, Name: name}
 		v := w.context.SettingNamed(name)
 		if archive.Recordable(v.Type()) && s.Decider.Decide(access.Question{Principal: s.Who, Entity: entity, Need: model.RightView}).Allowed {
-			w.settings[name] = v
+			w.settings[name] = secrettext.At(w.context.Schema.Kind, name, w.context.SettingNamed).Masked(v)
 		}
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 
 	"banyan/internal/invalid"
 	"banyan/internal/prometheus/promrules"
+	"banyan/internal/text/secrettext"
 	"banyan/internal/text/severity"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/lifecycle"
@@ -101,6 +102,9 @@ func templatesOf(setting string, v model.Value) (map[string]string, map[string]p
 		name := row[0]
 		if _, twice := texts[name]; twice || !promrules.LabelName.MatchString(name) || name == labelName {
 			return nil, nil, invalid.Setting(setting, "use letters, digits and underscores, and each name once", "row %d: %.64q cannot be its name", i+1, name)
+		}
+		if setting == SettingAnnotations { // every alert has a copy
+			row[1] = secrettext.Masked(row[1])
 		}
 		texts[name] = row[1]
 		if templates[name], err = promrules.ParseTemplate(row[1]); err != nil {

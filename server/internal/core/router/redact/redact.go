@@ -5,23 +5,23 @@ package redact
 import (
 	"strings"
 
+	"banyan/internal/text/secrettext"
 	"banyan/model"
 	"banyan/server/internal/core/audit"
-	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 )
 
-// Settings formats new settings as " NAME=VALUE" each. schema may be nil.
-func Settings(schema *model.Schema, settings []model.Argument) string {
+// Settings formats new settings as " NAME=VALUE" each. schema may be nil. program is as in secrettext.Place.
+func Settings(schema *model.Schema, program string, settings []model.Argument) string {
 	text := ""
 	for _, a := range settings {
-		text += " " + a.Name + "=" + Setting(schema, a.Name, a.Value)
+		text += " " + a.Name + "=" + Setting(schema, program, a.Name, a.Value)
 	}
 	return text
 }
 
 // Setting returns a new value for the audit log, or "set" if it may be secret.
-func Setting(schema *model.Schema, name string, v model.Value) string {
+func Setting(schema *model.Schema, program, name string, v model.Value) string {
 	if v.IsNone() {
 		return "default"
 	}
@@ -29,7 +29,7 @@ func Setting(schema *model.Schema, name string, v model.Value) string {
 		return "set"
 	}
 	if i := schema.SettingIndex(name); i >= 0 && !schema.Settings[i].Secret || schema.VariableIndex(name) >= 0 {
-		return shownValue(v)
+		return shownValue(secrettext.Place{Kind: schema.Kind, Setting: name, Program: program}, v)
 	}
 	return "set"
 }
@@ -46,7 +46,7 @@ func Arguments(schema *model.Schema, function string, arguments []model.Argument
 			if at := schema.FunctionIndex(function); at >= 0 {
 				for _, f := range schema.Functions[at].Parameters {
 					if f.Name == a.Name && !f.Secret {
-						shown = shownValue(a.Value)
+						shown = shownValue(secrettext.Place{Setting: a.Name}, a.Value)
 					}
 				}
 			}
@@ -56,14 +56,7 @@ func Arguments(schema *model.Schema, function string, arguments []model.Argument
 	return strings.Join(parts, " ")
 }
 
-// shownValue shortens a value. One that looks like a Banyan token or key is hidden, whichever
-// setting it is in.
-func shownValue(v model.Value) string {
-	text := controller.Clip(v.String(), audit.MostShown)
-	for _, prefix := range auth.SecretPrefixes {
-		if strings.Contains(strings.ToLower(text), prefix) {
-			return "set"
-		}
-	}
-	return text
+// shownValue masks what looks like a secret in a value, and shortens it.
+func shownValue(at secrettext.Place, v model.Value) string {
+	return controller.Clip(at.Masked(v).String(), audit.MostShown)
 }

@@ -20,6 +20,7 @@ import (
 
 	"banyan/internal/invalid"
 	"banyan/internal/net/httpclient"
+	"banyan/internal/text/secrettext"
 )
 
 const timeout = 30 * time.Second
@@ -109,7 +110,7 @@ func (c *Client) Write(ctx context.Context, series []prompb.TimeSeries) error {
 	answer, _ := io.ReadAll(io.LimitReader(response.Body, 16<<10)) // the status alone decides
 	text := string(answer)
 	_, credential, _ := strings.Cut(c.header.Get("Authorization"), " ")
-	for _, secret := range []string{credential, c.cfg.Password} {
+	for _, secret := range append(secrettext.Place{}.Secrets(c.cfg.URL), credential, c.cfg.Password) {
 		if secret != "" {
 			text = strings.ReplaceAll(text, secret, "(secret)")
 		}

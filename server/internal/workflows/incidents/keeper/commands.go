@@ -11,6 +11,7 @@ import (
 
 	"banyan/access"
 	"banyan/internal/invalid"
+	"banyan/internal/text/secrettext"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/corrective"
 	"banyan/server/internal/alerting/alerts/lifecycle"
@@ -29,7 +30,7 @@ func (k *Keeper) stepsOf(by access.Principal, name string) (base string, steps [
 	path, _ := policy.Procedures.Child(base)
 	c, exists := k.Tree.Lookup(path)
 	if !exists || c.Schema.Kind != policy.KindProcedure || !controller.Sees(k.Router.Decider(), by, &c) {
-		return "", nil, invalid.Input("it must be in /procedures of the incident's node", "%s has no procedure %.100q", k.Name, name)
+		return "", nil, invalid.Input("it must be in /procedures of the incident's node", "%s has no procedure %.100q", k.Name, secrettext.Masked(name))
 	}
 	steps, err = policy.ParseSteps(c.SettingNamed(policy.SettingSteps).Text())
 	return base, steps, err
