@@ -49,15 +49,12 @@ func TestConvert(t *testing.T) {
 
 		"  oauth2: {client_secret: canary}":                                               `p.yml:4: job "a" is not converted: oauth2`,
 		"  proxy_url: http://u:canary@h":                                                  "not converted: proxy_url",
-		"  params: {api_key: [canary]}":                                                   "not converted: params seems",
 		"  basic_auth: {username: canary}":                                                "needs both",
 		"  tls_config: {ca_file: none.pem}":                                               "not converted: open DIR/none.pem",
 		"  authorization: {type: Token, credentials: canary}":                             "is Bearer",
-		"  http_sd_configs: [{url: 'http://h?token=canary'}]":                             "not converted: http_sd_configs seems",
 		"  http_sd_configs: [{url: 'http://canary@h'}]":                                   "no password",
 		"  http_sd_configs: [{url: 'http://h'}]\n  bearer_token: canary":                  "--credentials-for",
 		"  http_sd_configs: [{url: 'http://h'}, {url: 'http://i', bearer_token: canary}]": "differ in credentials",
-		"- {job_name: b, static_configs: [{targets: ['redis://:canary@h']}]}":             "not converted: static_configs seems",
 		"- {job_name: b, static_configs: [{targets: ['*']}], bearer_token: canary}":       "no valid host name",
 
 		"  relabel_config: []":               `p.yml:4:3: a job has no key "relabel_config" (did you mean relabel_configs?)`,
@@ -72,6 +69,20 @@ func TestConvert(t *testing.T) {
 	} {
 		if got, _ := converted(t, dir, oneJob+more); !strings.Contains(got, want) {
 			t.Errorf("%q: want %q in\n%s", more, want, got)
+		}
+	}
+}
+
+func TestSecretsInURLsAreConvertedWithAWarning(t *testing.T) {
+	for more, key := range map[string]string{
+		"  params: {api_key: [tulip]}":                                           "params",
+		"  http_sd_configs: [{url: 'http://h?token=tulip'}]":                     "http_sd_configs",
+		"  relabel_configs: [{target_label: __param_token, replacement: tulip}]": "relabel_configs",
+		"- {job_name: b, static_configs: [{targets: ['redis://:tulip@h']}], relabel_configs: [{target_label: __address__, replacement: 'e:1'}]}": "static_configs",
+	} {
+		got, _ := converted(t, t.TempDir(), oneJob+more)
+		if !strings.Contains(got, "warning: "+key+" seems to have a secret") || !strings.Contains(got, "tulip") {
+			t.Errorf("%q gives\n%s", more, got)
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"banyan/devices"
-	"banyan/internal/text/lazyregexp"
+	"banyan/internal/text/secrettext"
 	"banyan/internal/text/yamlfile"
 )
 
@@ -115,13 +115,10 @@ func (j *job) certificates(tls *section, key string) string {
 	return string(all)
 }
 
-// embeddedSecret matches a URL parameter with a name like token, and a password before a host.
-var embeddedSecret = lazyregexp.New(`(?i)([?&]|__param_)([\w.-]*(token|secret|passw(or)?d|community|(api|access|auth)[_-]?key)|key|pass|pwd|sig)\b|:[^\s/@]+@[\w\[]`)
-
-// refuseSecretIn refuses a job if text seems to contain a secret, since it would go into a setting
-// that is not secret.
-func (j *job) refuseSecretIn(key, text string) {
-	if embeddedSecret.MatchString(text) {
-		j.refuse(j.at(key), "%s seems to put a secret into a URL, which viewers would see: remove it, and add it to the list afterwards if that is acceptable", key)
+// noteSecretIn warns if the text of a setting seems to contain a secret. The node masks it, but the
+// settings file has it.
+func (j *job) noteSecretIn(key, text string) {
+	if len(secrettext.Place{Setting: key}.Secrets(text)) > 0 {
+		j.note(j.at(key), "warning: %s seems to have a secret, which the node masks for viewers; keep the converted file private", key)
 	}
 }

@@ -85,7 +85,7 @@ func (j *job) httpDiscovery() (intervals []time.Duration) {
 	if len(urls) > promtargets.MaxURLs {
 		j.refuse(j.at(key), "it has more than %d HTTP discoveries", promtargets.MaxURLs)
 	}
-	j.refuseSecretIn(key, strings.Join(urls, "\n"))
+	j.noteSecretIn(key, strings.Join(urls, "\n"))
 	j.set("url", strings.Join(urls, "\n"))
 	j.setAuth("source_", shared)
 	return intervals

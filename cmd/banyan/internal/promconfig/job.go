@@ -81,8 +81,9 @@ func (j *job) convertRequest() {
 
 	if params := j.section.section("params"); len(params.entries) > 0 {
 		j.Params = promtargets.ReadParams(j.Reader, j.value("params"))
-		j.refuseSecretIn("params", "?"+j.Params.Encode())
-		j.set("params", string(j.appendFlow(nil, j.value("params"))))
+		text := string(j.appendFlow(nil, j.value("params")))
+		j.noteSecretIn("params", text)
+		j.set("params", text)
 	}
 }
 

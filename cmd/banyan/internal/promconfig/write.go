@@ -74,7 +74,7 @@ func (j *job) copyList(key string) string {
 	}
 
 	text := string(lines)
-	j.refuseSecretIn(key, text)
+	j.noteSecretIn(key, text)
 	j.set(key, text)
 	return text
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"banyan/internal/text/secrettext"
 	"banyan/model"
 )
 
@@ -25,7 +26,8 @@ func checkSecrets(names []string) error {
 	return nil
 }
 
-// markSecrets applies Options.Secrets, and keeps a macro secret when it is given a value.
+// markSecrets applies Options.Secrets, makes a macro secret that looks like one, and keeps a macro secret
+// when it is given a value.
 func (t *template) markSecrets() {
 	for _, text := range t.Secrets {
 		m, _ := macroOf(text)
@@ -35,6 +37,9 @@ func (t *template) markSecrets() {
 		}
 	}
 	for _, all := range t.macros {
+		for i := range all {
+			all[i].secret = all[i].secret || secrettext.IsParameter(all[i].name, all[i].value)
+		}
 		secret := slices.ContainsFunc(all, func(m macro) bool { return m.secret })
 		for i := range all {
 			if all[i].given {
@@ -45,22 +50,17 @@ func (t *template) markSecrets() {
 }
 
 // expandKey is expand for an agent's item key. Secret macros stay in the key, and each device
-// replaces them. A value from --macro is written into the key, because devices are then expected
-// to work without a value of their own.
+// replaces them. Not even a value from --macro is written into the key, where viewers would read it.
 func (t *template) expandKey(key string) (string, error) {
 	return replaceMacros(key, func(use macro) (string, error) {
 		m, err := t.resolve(use)
 		switch {
-		case !m.secret:
+		case !m.secret, m.given && m.value == "":
 			return m.value, err
-		case !m.given && strings.HasPrefix(strings.ToLower(key), "system.run"):
+		case strings.HasPrefix(strings.ToLower(key), "system.run"):
 			return "", fmt.Errorf(secretMisplaced, m.name)
 		}
-		placeholder := t.useSecret(m)
-		if m.given {
-			return m.value, nil
-		}
-		return placeholder, nil
+		return t.useSecret(m), nil
 	})
 }
 
@@ -85,9 +85,7 @@ func (d *draft) declareMacros(head *fields) {
 	var options fields
 	var names []string
 	for _, s := range d.secrets {
-		if !s.given {
-			names = append(names, quote(s.placeholder))
-		}
+		names = append(names, quote(s.placeholder))
 	}
 	if len(names) > 0 {
 		options.value("secret_macros", "["+strings.Join(names, ", ")+"]")
@@ -108,7 +106,7 @@ func (t *template) noteSecrets(at *node, d *draft, profile string) {
 		}
 		advice := "give each device the line " + s.placeholder + "=VALUE in its setting secret_macros"
 		if s.given {
-			t.note(at, "warning: --macro writes %s into the profile %s, whose viewers can read it. Leave the flag out, and %s", what, profile, advice)
+			t.note(at, "warning: the value of %s is left out of the profile %s, whose viewers could read it: %s", what, profile, advice)
 		} else {
 			t.note(at, "the profile %s needs %s: %s", profile, what, advice)
 		}

@@ -22,18 +22,29 @@ func TestSecretMacrosStayOutOfTheProfile(t *testing.T) {
 
 	for _, c := range []struct {
 		Options
-		want  string
-		shown int
+		want string
 	}{
-		{Options{Secrets: []string{"{$PLAIN}", "{$HOSTS}"}}, "key: 'c[{$PLAIN},{$HOSTS}]'", 0},
-		{Options{Secrets: []string{"{$TYPO}"}}, "{$TYPO} has no effect", 0},
-		{Options{Secrets: []string{"{$PW}=Tulip"}}, "without a value", 0},
-		{Options{Macros: map[string]string{"{$PW}": "Tulip"}}, "warning: --macro writes", 2}, // in the keys a and b alone
+		{Options{Secrets: []string{"{$PLAIN}", "{$HOSTS}"}}, "key: 'c[{$PLAIN},{$HOSTS}]'"},
+		{Options{Secrets: []string{"{$TYPO}"}}, "{$TYPO} has no effect"},
+		{Options{Secrets: []string{"{$PW}=Tulip"}}, "without a value"},
+		{Options{Macros: map[string]string{"{$PW}": "Tulip"}}, "warning: the value of the secret macro {$PW} is left out"},
+		{Options{Macros: map[string]string{"{$PW}": ""}}, "key: 'a[]'"},
 	} {
 		c.Check = func(string, []byte) error { return nil }
 		got := fmt.Sprint(Convert("t", []byte(withSecrets), c.Options))
-		if !strings.Contains(got, c.want) || strings.Count(strings.ToLower(got), "tulip") != c.shown || strings.Contains(got, "vault/") {
-			t.Errorf("want %s, and the value %d times, in\n%s", c.want, c.shown, got)
+		if !strings.Contains(got, c.want) || strings.Contains(strings.ToLower(got), "tulip") || strings.Contains(got, "vault/") {
+			t.Errorf("want %s, and no value, in\n%s", c.want, got)
 		}
+	}
+}
+
+func TestMacrosThatLookSecretAreSecret(t *testing.T) {
+	const template = `zabbix_export: {templates: [{template: T,
+  macros: [{macro: "{$DB.PASSWORD}"}, {macro: "{$API.TOKEN}", value: Tulip}, {macro: "{$NO.PASSWORD}"}, {macro: "{$TOKEN.TTL}", value: "60"}],
+  items: [{key: "a[{$DB.USER},{$DB.PASSWORD},{$API.TOKEN},{$NO.PASSWORD},{$TOKEN.TTL}]"}]}]}`
+	options := Options{Macros: map[string]string{"{$DB.USER}": "monitor", "{$DB.PASSWORD}": "Tulip"}, Check: func(string, []byte) error { return nil }}
+	got := fmt.Sprint(Convert("t", []byte(template), options))
+	if !strings.Contains(got, "a[monitor,{$DB.PASSWORD},{$API.TOKEN},,60]") || strings.Contains(got, "Tulip") {
+		t.Error(got)
 	}
 }
