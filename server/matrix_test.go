@@ -123,7 +123,7 @@ var methodAsks = map[string]ask{
 
 // routeAsks are the same for routes.
 var routeAsks = map[string]ask{
-	"GET /healthz": {}, "GET /metrics": {}, "GET /backup": {}, "GET /link": {},
+	"GET /healthz": {}, "GET /metrics": {}, "GET /backup": {}, "GET /backup/revocations": {}, "GET /link": {},
 	"POST /v1/logs": {body: `{"resourceLogs":[]}`}, "POST /v1/events": {body: `{"message":"x"}`},
 	"POST /opentelemetry.proto.collector.logs.v1.LogsService/Export": {body: `{"resourceLogs":[]}`},
 

@@ -53,6 +53,7 @@ import (
 	"banyan/server/internal/federation/fleet/sitetrial"
 	"banyan/server/internal/federation/linkadmin"
 	"banyan/server/internal/federation/links"
+	"banyan/server/internal/federation/revocations"
 	"banyan/server/internal/federation/storedprofiles"
 	"banyan/server/internal/federation/upgrades"
 	"banyan/server/internal/federation/withdrawal"
@@ -140,6 +141,7 @@ func (n *Node) allModules() []controller.Module {
 		{Name: "folders", Kinds: []controller.Declaration{{Schema: controller.FolderSchema, Kind: controller.Kind{Controller: controller.Folders{}, Movable: true}}}},
 		n.commits.Module(),
 		damage.Module(n.env(), n.router.Decider),
+		revocations.Module(revocations.Config{Env: n.env(), Auth: n.auth, Backups: n.backups, Sealer: n.sealer}), // before auth, which reads its holds
 		n.auth.Module(),
 		displays.Module(n.env(), n.auth),
 		n.authors.Module(),

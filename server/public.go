@@ -17,6 +17,7 @@ import (
 	"banyan/server/internal/federation/enrolment"
 	"banyan/server/internal/federation/links"
 	"banyan/server/internal/federation/replication"
+	"banyan/server/internal/federation/revocations"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -123,6 +124,15 @@ func CheckPace(interval string, deadband float64) error {
 func CheckCopied(text string) error {
 	return replication.CheckCopied(text)
 }
+
+// RestoredAccess decides which users, tokens and links a restored node accepts.
+type RestoredAccess = revocations.Restore
+
+// The values of RestoredAccess.Choice.
+const (
+	KeepCredentials = revocations.Keep
+	HoldCredentials = revocations.Hold
+)
 
 // FetchBackup downloads a backup that another node stores, and returns the file's name. It needs a
 // token from that node, and the backup's recovery key. It connects with a temporary identity,

@@ -18,7 +18,7 @@ func (n *Node) finishRestore(ctx context.Context) error {
 	if !just {
 		return nil
 	}
-	n.log.Warn("this node was restored from a backup: what was confirmed after the backup is not here, what was revoked after it holds again",
+	n.log.Warn("this node was restored from a backup: what was confirmed after the backup is not here",
 		"backup", r.Backup, "restored", r.Time, "restore", r.ID, "epoch", n.store.Epoch())
 	commit := store.Commit{Changes: []store.Change{store.Audit{
 		Who: "banyan restore", From: "this host", Operation: "restore", Path: controller.SystemPath.String(),

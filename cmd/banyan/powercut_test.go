@@ -105,7 +105,7 @@ func TestConfirmedOutlivesAPowerCut(t *testing.T) {
 
 		o = &outage{t, disk.New(random.Uint64()), t.TempDir()}
 		dir = filepath.Join(o.dir, "srv", "nodes", "again")
-		confirmed, _ = o.do(plan, "restore", saved, "--dir", dir, "--key-file", key, "--api", "127.0.0.1:0", "--links", "127.0.0.1:0")
+		confirmed, _ = o.do(plan, "restore", saved, "--credentials", "keep", "--dir", dir, "--key-file", key, "--api", "127.0.0.1:0", "--links", "127.0.0.1:0")
 		if confirmed {
 			o.starts(filepath.Join("srv", "nodes", "again"), n.password)
 		}

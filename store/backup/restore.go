@@ -31,6 +31,8 @@ type Restoring struct {
 	// gains HolderAddresses at the first start.
 	Holder          string
 	HolderAddresses []string
+	// Prepare, if not nil, may add files to the node's directory before that gets its name, or refuse the restore.
+	Prepare func(ctx context.Context, dir string, done *Restored) error
 
 	Now  func() model.Time
 	Tell Tell
@@ -191,6 +193,12 @@ func (r *Restoring) stage(ctx context.Context, file, staging string) (Restored, 
 	_, _ = rand.Read(done.Restore.ID[:]) // it never fails
 	if err := store.MarkRestored(ctx, filepath.Join(staging, partDatabase), done.Restore); err != nil {
 		return Restored{}, err
+	}
+
+	if r.Prepare != nil {
+		if err := r.Prepare(ctx, staging, &done); err != nil {
+			return Restored{}, err
+		}
 	}
 
 	if err := SetRecipient(staging, m.Recipient); err != nil {

@@ -69,7 +69,7 @@ func TestStoredData(t *testing.T) {
 
 	restored := &node{t: t, home: t.TempDir(), password: site.password, version: current}
 	restored.cli("backup", "verify", site.file("site.banyan"), "--key-file", site.file("key"))
-	restored.cli("restore", site.file("site.banyan"), "--dir", "data", "--key-file", site.file("key"), "--api", anyPort, "--links", anyPort)
+	restored.cli("restore", site.file("site.banyan"), "--credentials", "keep", "--dir", "data", "--key-file", site.file("key"), "--api", anyPort, "--links", anyPort)
 	restored.start(current)
 	checkSite(restored)
 
@@ -81,7 +81,7 @@ func TestStoredData(t *testing.T) {
 	restored.cli("backup", "--events", "--out", "compacted.banyan")
 	restored.stop()
 	again := &node{t: t, home: t.TempDir(), password: site.password, version: current}
-	again.cli("restore", restored.file("compacted.banyan"), "--dir", "data", "--key-file", site.file("key"), "--api", anyPort, "--links", anyPort)
+	again.cli("restore", restored.file("compacted.banyan"), "--credentials", "keep", "--dir", "data", "--key-file", site.file("key"), "--api", anyPort, "--links", anyPort)
 	again.start(current)
 	checkSite(again)
 }

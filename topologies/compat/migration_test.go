@@ -59,7 +59,7 @@ func TestSchedulesAndAccessStayAsTheyWere(t *testing.T) {
 	n.stop()
 
 	restored := &node{t: t, home: t.TempDir(), password: n.password, version: current}
-	restored.cli("restore", n.file("site.banyan"), "--dir", "data", "--key-file", n.file("key"), "--api", anyPort, "--links", anyPort)
+	restored.cli("restore", n.file("site.banyan"), "--credentials", "keep", "--dir", "data", "--key-file", n.file("key"), "--api", anyPort, "--links", anyPort)
 	for _, n := range []*node{n, restored} {
 		n.start(current)
 		if _, err := current.run(n.home, settings+"\n", "apply", "-"); err != nil {

@@ -83,7 +83,7 @@ func TestHeavyMachineSandboxExplainsItself(t *testing.T) {
 
 	t.Run("a restore", func(t *testing.T) {
 		p.run(t, banyan+"backup --out /root/probe.backup; echo "+p.recoveryKey+" >/root/key")
-		p.run(t, "systemctl stop banyan; rm /var/lib/banyan; banyan restore /root/probe.backup --key-file /root/key --dir /var/lib/banyan; banyan setup")
+		p.run(t, "systemctl stop banyan; rm /var/lib/banyan; banyan restore /root/probe.backup --credentials keep --key-file /root/key --dir /var/lib/banyan; banyan setup")
 		p.obeys(t)
 		contains(t, p.hq(t, "tree", "/probe/devices"), "mark")
 	})

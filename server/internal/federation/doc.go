@@ -5,6 +5,7 @@
 //   - backups: Scheduled and downloaded backups.
 //   - links: Runs links, exports and mounts, and forwards requests over them. links/uptake tracks
 //     which peers have learned this node's announced addresses.
+//   - revocations: Keeps a restore from bringing back access that has ended.
 //   - replication: Copies events from providers, and serves them to consumers.
 //   - offsite: Sends encrypted backups to consumers, and stores those of providers.
 //   - enrolment: Invitations, joining, and recovery of a lost node.

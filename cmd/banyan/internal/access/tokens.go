@@ -60,7 +60,7 @@ func showTokens(ctx context.Context, c *cli.Invocation, client *cli.Client) erro
 				expires = cli.Until(r, now)
 			}
 			if tokenCell(info, "paused", nil, now) != "-" {
-				expires += " (paused)"
+				expires += " (paused or held)"
 			}
 			t.Add(info.GetPath(), path.Parent().Base(), expires, tokenCell(info, "used", cli.Since, now), tokenCell(info, "used_from", nil, now), tokenScope(info, now), info.GetLabel())
 		}

@@ -28,7 +28,7 @@ func newUsers(c *cli.Invocation) *cobra.Command {
 another node. The first rule whose pattern matches a path decides; if none matches, access
 is denied.`,
 		"  banyan users\n  banyan users add alice --right operate --pattern '/sites/**'")
-	cmd.AddCommand(newUserAdd(c), newUserRules(c), newUserPassword(c), newUserLocks(c), newUserUnlock(c))
+	cmd.AddCommand(newUserAdd(c), newUserRules(c), newUserPassword(c), newUserLocks(c), newUserUnlock(c), newUsersHeld(c), newUsersRelease(c))
 	cmd.AddCommand(newLeavers(c), newReview(c), newHandOver(c), newStop(c))
 	return cmd
 }

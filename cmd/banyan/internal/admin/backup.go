@@ -69,7 +69,7 @@ The backup is encrypted to the node's recovery key, which "banyan init" and
 	cmd.Flags().BoolVar(&force, "force", false, "replace an existing FILE once the new backup is complete")
 	cmd.MarkFlagsMutuallyExclusive("settings-only", "events")
 	cmd.MarkFlagsMutuallyExclusive("settings-only", "history")
-	cmd.AddCommand(newBackupNow(c), newBackupVerify(c))
+	cmd.AddCommand(newBackupNow(c), newBackupVerify(c), newBackupRevocations(c))
 	return cmd
 }
 

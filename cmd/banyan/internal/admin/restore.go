@@ -26,6 +26,7 @@ func newRestore(c *cli.Invocation) *cobra.Command {
 	var dir, keyFile, api, links string
 	var hosts []string
 	var proxy cli.ProxyFlags
+	var access server.RestoredAccess
 	cmd := &cobra.Command{
 		Use:   "restore FILE|TOKEN --dir DIR",
 		Short: "Restore a node from a backup",
@@ -35,14 +36,18 @@ that holds a backup; - reads the token from standard input. The recovery key is 
 --key-file, a prompt or standard input, never from an argument.
 
 Start the node with "banyan serve --dir DIR"; it begins a new epoch and its links reconnect
-automatically. Changes made after the backup are lost, including revocations, so review
-users, tokens and links.
+automatically. Changes made after the backup are lost, but revocations are applied from the
+node's record of them: a *.revocations file from its backup_dir, which must be beside FILE.
+A TOKEN needs none. Without a record, the command lists the users, tokens and links that would
+return, and needs --credentials: keep lets them all work, and hold makes users and tokens wait
+for "banyan users release". Held tokens still deliver readings and events.
 
 The API certificate keeps its names and gains the address that the node listens on. If that is
 0.0.0.0, it gains localhost: give the new machine's name or address with --host.`,
 		Example: `  banyan restore berlin.banyan --dir /var/lib/banyan --key-file berlin.key
   banyan restore - --dir /var/lib/banyan --key-file berlin.key < token
-  banyan restore berlin.banyan --dir new --api 127.0.0.1:8543 --links 127.0.0.1:7543 < berlin.key`,
+  banyan restore berlin.banyan --dir new --api 127.0.0.1:8543 --links 127.0.0.1:7543 < berlin.key
+  banyan restore old.banyan --dir new --key-file berlin.key --credentials hold --release admin`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if dir == "" {
@@ -50,6 +55,9 @@ The API certificate keeps its names and gains the address that the node listens 
 			}
 			if err := backup.CheckHosts(hosts); err != nil {
 				return cli.Usagef(cmd, "--host: %v", err)
+			}
+			if err := checkAccessFlags(cmd, &access); err != nil {
+				return err
 			}
 			from := args[0]
 			if from == "-" {
@@ -69,7 +77,7 @@ The API certificate keeps its names and gains the address that the node listens 
 			if err != nil {
 				return err
 			}
-			return restore(c, cmd, from, fetch, backup.Restoring{Dir: dir, Key: key, API: api, Links: links, Hosts: hosts, Now: func() model.Time { return model.TimeOf(time.Now()) }})
+			return restore(c, cmd, from, fetch, &access, backup.Restoring{Dir: dir, Key: key, API: api, Links: links, Hosts: hosts, Now: func() model.Time { return model.TimeOf(time.Now()) }})
 		},
 	}
 	flags := cmd.Flags()
@@ -78,15 +86,18 @@ The API certificate keeps its names and gains the address that the node listens 
 	flags.StringVar(&api, "api", "", "API listen address `HOST:PORT`, overriding the one in the backup")
 	flags.StringVar(&links, "links", "", "link listen address `HOST:PORT`, overriding the one in the backup")
 	flags.StringSliceVar(&hosts, "host", nil, "further name or address for the API certificate; may be repeated")
+	addAccessFlags(cmd, &access)
 	proxy.Add(cmd)
 	return cmd
 }
 
 // restore restores from a file or from a token. With a token, it downloads the backup first and
 // deletes it afterwards.
-func restore(c *cli.Invocation, cmd *cobra.Command, file string, fetch *server.Fetch, r backup.Restoring) error {
+func restore(c *cli.Invocation, cmd *cobra.Command, file string, fetch *server.Fetch, access *server.RestoredAccess, r backup.Restoring) error {
 	progress := c.Progress()
 	r.Tell = progress.Of
+	r.Prepare = access.Prepare
+	locateRecords(access, file, fetch != nil)
 	if fetch != nil {
 		if err := backup.CheckBare(r.Dir); err != nil {
 			return err // fail before the token is used
@@ -113,6 +124,7 @@ func restore(c *cli.Invocation, cmd *cobra.Command, file string, fetch *server.F
 	})
 	progress.End()
 	if err != nil {
+		listReturning(c, access)
 		return cli.WithOp("restore", err)
 	}
 	if c.JSON {
@@ -125,9 +137,10 @@ func restore(c *cli.Invocation, cmd *cobra.Command, file string, fetch *server.F
 			Contexts int            `json:"contexts"`
 			Config   string         `json:"config"`
 			Restore  string         `json:"restore"`
-		}{r.Dir, done.Node, done.Name, done.Made, done.Revision, done.Contexts, done.Config, done.Restore.ID.String()})
+			Access   any            `json:"access"`
+		}{r.Dir, done.Node, done.Name, done.Made, done.Revision, done.Contexts, done.Config, done.Restore.ID.String(), access.Outcome})
 	}
-	c.Note("Changes made after %s are missing, and access revoked since then is valid again: check users, tokens and links.", done.Made.Std().Format(time.RFC3339))
+	noteAccess(c, access, done.Made)
 	return c.Printf("restored %s (%s) of %s in %s; `banyan serve --dir %s` runs it\n",
 		cli.Clean(done.Name), done.Node.Short(), done.Made.Std().Format(time.RFC3339), cli.Clean(r.Dir), cli.Clean(r.Dir))
 }

@@ -211,9 +211,7 @@ func (s *setupRun) logIn(ctx context.Context, file server.File, password string)
 	if err != nil || password == "" {
 		return client, err
 	}
-	ctx, stop := client.Bound(ctx)
-	defer stop()
-	session, err := client.Login(ctx, p.User, password)
+	session, err := loginPatiently(ctx, client, p.User, password)
 	if err != nil {
 		return nil, err
 	}

@@ -19,6 +19,16 @@
       'Add Active Directory, LDAP or an OpenID Connect provider to let people sign in with their company account. Their groups decide their roles.',
   };
   const methods = new Resource((signal) => ask('/system:sign_in_methods', {}, signal));
+  const held = new Resource((signal) => ask('/system:held', {}, signal));
+  const heldTable = $derived(held.value?.held);
+
+  const release = (what: string) =>
+    openDialog(Confirm, {
+      title: `Release ${what}`,
+      text: 'What you release works as it did at the time of the backup. First remove the users and tokens that were revoked since then.',
+      submit: 'Release',
+      run: () => call('/system:release_held', { texts: { what } }).then(() => toast(`Released ${what}`)),
+    });
 
   const reset = (user: string) =>
     openDialog(Confirm, {
@@ -35,6 +45,17 @@
   {/if}
 {/snippet}
 
+{#snippet releaseOne({ path = '' }: Record<string, string>)}
+  <button class="button compact" onclick={() => release(path)}>Release</button>
+{/snippet}
+
+{#if isTable(heldTable) && heldTable.rows.length > 0}
+  <h2 class="bar">
+    Held since the restore
+    <button class="button compact" onclick={() => release('all')}>Release all</button>
+  </h2>
+  <DataTable table={heldTable} label="Held users and tokens" actions={releaseOne} />
+{/if}
 <section class="providers" aria-label="Providers"><Collection {spec} folder={PROVIDERS} /></section>
 <h2 class="bar">How users sign in</h2>
 <Loaded from={methods}>

@@ -34,7 +34,7 @@ func (n *System) SystemCalls() map[string]controller.SystemCall {
 
 // readOnlyFunctions lists the functions of /system that change nothing.
 var readOnlyFunctions = map[string]bool{audit.FunctionAudit: true, audit.FunctionVerifyAudit: true, auth.FunctionSessions: true, auth.FunctionLocks: true, router.FunctionExplainRight: true, FunctionDoctor: true, functionIdentity: true,
-	cluster.FunctionStatus: true, cluster.FunctionDifference: true, auth.FunctionSignInMethods: true, backups.FunctionPlan: true, tunnels.FunctionList: true, tunnels.FunctionRecords: true}
+	cluster.FunctionStatus: true, cluster.FunctionDifference: true, auth.FunctionSignInMethods: true, auth.FunctionHeld: true, backups.FunctionPlan: true, tunnels.FunctionList: true, tunnels.FunctionRecords: true}
 
 func unaudited() map[string]bool {
 	all := maps.Clone(readOnlyFunctions)

@@ -28,6 +28,8 @@ type Caller struct {
 	Display   model.Path    // of the wall display that calls; the root for any other caller
 	streams   *atomic.Int64 // open streams of the session or token
 	Allowance *Allowance    // rate limit state of the session or token; nil if unauthenticated
+
+	credential model.ContextID // the token or user that a restore may have held; zero for a session
 }
 
 // Usage holds the request rate and the open streams of one credential, for the rate limits.

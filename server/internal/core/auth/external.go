@@ -168,6 +168,7 @@ func (e *External) commit(ctx context.Context, provider *tree.Context, user mode
 	})
 	if err == nil {
 		e.members.put(user, m)
+		controller.Signal(e.sessions.factors.changed)
 	}
 	return err
 }

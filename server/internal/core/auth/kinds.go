@@ -115,7 +115,7 @@ var tokenSchema = model.Schema{
 	Variables: []model.Variable{
 		{Name: variableUsed, Type: model.TypeTime, Description: "When the token was last used, updated every few seconds."},
 		{Name: VariableUsedFrom, Type: model.TypeString, Description: "The address that the token was last used from."},
-		{Name: variablePaused, Type: model.TypeString, Description: "Why the token is paused; otherwise empty, or without a value."},
+		{Name: variablePaused, Type: model.TypeString, Description: "Why the token is paused or held; otherwise empty, or without a value."},
 		{Name: variableProblem, Type: model.TypeString, Description: "Says so if the token is in use, and is paused or will be within a week."},
 	},
 }

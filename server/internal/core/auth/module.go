@@ -58,7 +58,7 @@ func New(cfg Config) *Auth {
 	a.Sessions.Lockout.now = cfg.Now // which is monotonic
 	a.Tokens.passwords = a.Sessions.passwords
 	a.Account = &Account{sessions: a.Sessions, commits: cfg.Commits}
-	a.Sessions.factors = &factors{env: cfg.Env, sealer: cfg.Sealer}
+	a.Sessions.factors = &factors{env: cfg.Env, sealer: cfg.Sealer, changed: make(chan struct{}, 1)}
 	a.External = &External{env: cfg.Env, sessions: a.Sessions}
 	a.Tokens.external = a.External
 	return a
@@ -91,6 +91,9 @@ func (a *Auth) start(ctx context.Context) error {
 		return err
 	}
 	if err := a.External.loadMembers(ctx); err != nil {
+		return err
+	}
+	if err := a.Sessions.held.load(ctx, env.Store); err != nil {
 		return err
 	}
 	if err := a.loadLockout(ctx); err != nil {

@@ -183,13 +183,14 @@ func (r *Reset) changes(env *controller.Env, c *credentials) []store.Change {
 	if len(settings) > 0 {
 		changes = append(changes, store.Set{Target: controller.Target(c.user), Expected: c.user.Version, Settings: settings})
 	}
+	changes = append(changes, store.DeleteRecord{Space: HeldSpace, Key: c.user.ID.String()})
 	if !r.KeepTOTP {
 		changes = append(changes, store.DeleteRecord{Space: totpSpace, Key: c.user.ID.String()})
 	}
 	return changes
 }
 
-// applyReset commits a reset with its audit row, ends the user's sessions and lifts their lockout.
+// applyReset commits a reset with its audit row, ends the user's sessions and lifts their lockout and hold.
 func (a *Auth) applyReset(ctx context.Context, r *Reset) (ResetOutcome, error) {
 	s := a.Sessions
 	s.factors.mu.Lock()
@@ -216,6 +217,10 @@ func (a *Auth) applyReset(ctx context.Context, r *Reset) (ResetOutcome, error) {
 	if err != nil {
 		return ResetOutcome{}, err
 	}
+	if c.user != nil {
+		s.held.ids.Delete(c.user.ID)
+	}
+	controller.Signal(s.factors.changed)
 	s.Lockout.unlock(r.User)
 	s.endOf(r.User)
 	return c.outcome(), s.Sync(ctx)

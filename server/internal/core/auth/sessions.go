@@ -82,6 +82,7 @@ type sessions struct {
 	passwords *passwords
 	Lockout   lockout
 	factors   *factors
+	held      holds
 	external  *External // nil without UseDirectories
 
 	mu     sync.Mutex // guards ByHash and the mutable fields of sessions
@@ -159,6 +160,11 @@ type proof struct {
 // begin records a login and opens its session.
 func (s *sessions) begin(ctx context.Context, p proof, address string) (token string, expires model.Time, err error) {
 	user, name, hash := p.user, p.name, p.hash
+	if s.held.has(user) {
+		s.audit.Refused(ctx, loginRow(name, address, audit.OutcomeRefused+": held since a restore"))
+		return "", 0, ErrHeld
+	}
+
 	token, key := DrawToken(SessionPrefix)
 	row := loginRow(name, address, audit.OutcomeDone)
 	row.What = "session " + key.ID()

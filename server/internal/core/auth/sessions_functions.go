@@ -50,7 +50,7 @@ var SessionFunctions = []model.Function{
 		Parameters:  []model.Field{{Name: "what", Type: model.TypeString, Description: "The name or the address, as listed by locks."}},
 		Results:     []model.Field{{Name: "locked", Type: model.TypeBool, Description: "Whether it was locked."}},
 	},
-	methodsFunction, resetTOTPFunction,
+	methodsFunction, resetTOTPFunction, heldFunction, releaseFunction,
 }
 
 // SessionCalls returns the implementations of SessionFunctions.
@@ -58,7 +58,7 @@ func (a *Auth) SessionCalls() map[string]controller.SystemCall {
 	return map[string]controller.SystemCall{
 		FunctionSessions: a.listSessions, FunctionEndSession: a.endSession, FunctionEndSessions: a.endSessions,
 		FunctionLocks: a.listLocks, FunctionUnlock: a.unlock,
-		FunctionSignInMethods: a.listMethods, FunctionResetTOTP: a.resetTOTP,
+		FunctionSignInMethods: a.listMethods, FunctionResetTOTP: a.resetTOTP, FunctionHeld: a.listHeld, FunctionRelease: a.release,
 	}
 }
 

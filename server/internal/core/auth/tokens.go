@@ -260,7 +260,7 @@ func (t *Tokens) Caller(ctx context.Context, hash TokenHash, address string) (Ca
 	who.Tenure.Token = found.Path.Base()
 	return Caller{
 		Principal: who, Expires: found.Expires, Alive: alive, Token: found, streams: &found.streams, Allowance: &found.allowed,
-		From: address + ", token " + found.Path.Base(), Address: address,
+		From: address + ", token " + found.Path.Base(), Address: address, credential: found.ID,
 	}, true
 }
 

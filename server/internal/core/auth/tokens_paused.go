@@ -63,7 +63,11 @@ func (t *Tokens) publishPauses(ctx context.Context) {
 
 	env := &t.external.env
 	for _, token := range known {
-		for variable, text := range map[string]string{variablePaused: t.Paused(token), variableProblem: t.pauseProblem(token)} {
+		paused := t.Paused(token)
+		if paused == "" && t.IsHeld(token) {
+			paused = "held since a restore, so it only delivers readings and events"
+		}
+		for variable, text := range map[string]string{variablePaused: paused, variableProblem: t.pauseProblem(token)} {
 			shown, _ := t.tree.Read(model.Address{Path: token.Path, Name: variable})
 			if text == "" && shown.Sample.Value.IsNone() {
 				continue

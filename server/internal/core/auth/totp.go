@@ -85,8 +85,9 @@ func (f *factor) generateRecovery() (codes []string) {
 // factors stores second factors. A code is committed as spent before its session exists, so it
 // stays spent after a restart or a failover.
 type factors struct {
-	env    controller.Env
-	sealer *pki.Sealer
+	env     controller.Env
+	sealer  *pki.Sealer
+	changed chan struct{} // capacity 1; see AccessRecordsChanged
 
 	mu       sync.Mutex // held from loading a factor to saving it
 	removals atomic.Uint64
@@ -126,6 +127,7 @@ func (fs *factors) save(ctx context.Context, user model.ContextID, f *factor, ro
 		change = store.PutRecord{Space: totpSpace, Key: user.String(), Value: fs.sealer.Seal(plain, user, totpSpace)}
 	}
 	_, err := fs.env.Commits.Do(ctx, store.Commit{Changes: append(audit.AuditChanges(rows...), change)})
+	controller.Signal(fs.changed)
 	if f == nil {
 		fs.removals.Add(1)
 	}

@@ -23,6 +23,6 @@ func (a *Auth) UserCaller(name, address, proof string, expires model.Time) (Call
 	}
 	return Caller{
 		Principal: Principal(name, t.node), Expires: expires, Alive: alive, From: address + ", " + proof, Address: address,
-		streams: new(atomic.Int64), Allowance: new(Allowance),
+		streams: new(atomic.Int64), Allowance: new(Allowance), credential: id,
 	}, true
 }

@@ -148,6 +148,9 @@ func (l *requestQueue) PrincipalOf(ctx context.Context, row *store.Ledger) (acce
 		if err != nil {
 			return who, model.Errorf(model.KindUnavailable, "cannot read the token that made the request: %w", err) // retried, whatever the cause
 		}
+		if token != nil && l.tokens.IsHeld(token) {
+			return who, model.Errorf(model.KindUnavailable, "the token that made the request is held since a restore") // retried
+		}
 		if token != nil && l.tokens.Paused(token) != "" {
 			return who, model.Errorf(model.KindDenied, "denied by %s: the token that made the request is paused", l.router.node)
 		}

@@ -22,6 +22,9 @@ func WithRequest(ctx context.Context, r *Request) context.Context {
 	return context.WithValue(ctx, requestKey{}, r)
 }
 
+// IsDelivery reports whether a context is that of a request which only delivers data.
+func IsDelivery(ctx context.Context) bool { return ctx.Value(requestKey{}) != nil }
+
 // Dropped reports records that were left out of a request whose other records were stored.
 func Dropped(ctx context.Context, count int, cause string) {
 	if r, tracked := ctx.Value(requestKey{}).(*Request); tracked && count > 0 {

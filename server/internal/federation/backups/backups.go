@@ -84,7 +84,11 @@ type Backups struct {
 	Wake    chan struct{} // capacity 1: settings changed
 	began   time.Time     // the node's start; monotonic, so clock changes do not move it
 
+	// AfterBackup, if set before the node runs, is called after each backup that was made.
+	AfterBackup func(context.Context)
+
 	changes atomic.Uint64 // see NoteChange
+	revoked atomic.Uint64 // see NoteRevocation
 
 	mu       sync.Mutex // guards all below
 	state    string
@@ -93,6 +97,8 @@ type Backups struct {
 	size     int64
 	omitted  string // see VariableBackupOmitted
 	progress string // progress of the running backup; empty if there is none
+	// recordFailing is since when the record of revocations cannot be written, or zero.
+	recordFailing time.Time
 }
 
 // NoteChange signals that a record was stored that a restore needs just as much as a setting.
@@ -231,6 +237,9 @@ func (b *Backups) produce(ctx context.Context, file string, with Contents, maxBy
 	if m.HistoryProblem != "" {
 		b.Log.Error("history is damaged, and is backed up as it is", "problem", m.HistoryProblem)
 	}
+	if b.AfterBackup != nil {
+		b.AfterBackup(ctx)
+	}
 	b.Log.Info("backup made", "revision", m.Revision, "contexts", m.Contexts, "bytes", size)
 	return m, size, nil
 }
@@ -240,7 +249,7 @@ func (b *Backups) write(ctx context.Context, file string, with Contents, maxByte
 	if err != nil {
 		return backup.Manifest{}, 0, err
 	}
-	if err := b.ensureDir(filepath.Dir(file)); err != nil {
+	if err := b.EnsureDir(filepath.Dir(file)); err != nil {
 		return backup.Manifest{}, 0, err
 	}
 
@@ -296,7 +305,7 @@ func (b *Backups) Values() map[string]model.Value {
 		VariableBackupTime: none, variableBackupSize: none, variableRestored: none, variableRestoredBackup: none,
 	}
 	if b.Directory() != "" {
-		values[VariableBackupOmitted] = model.String(b.omitted)
+		values[VariableBackupOmitted] = model.String(cmp.Or(b.recordProblem(), b.omitted))
 	}
 	if b.progress != "" {
 		values[VariableBackupState] = model.String(backupMaking)
@@ -358,4 +367,4 @@ func (b *Backups) CheckSettings(p *controller.Proposal) error {
 const SettingSendEvery = "backup_up_every"
 
 var SendSettings = []model.Setting{model.Option(SettingSendEvery, model.Plain, model.Duration(10*time.Minute),
-	"Minimum interval between backups sent to consumers, at least 1s. A backup is made when settings change, and once a day.").ForAdministrators()}
+	"Minimum interval between backups sent to consumers, at least 1s. A backup is made when settings change, and once a day. A revocation does not wait for it.").ForAdministrators()}

@@ -99,7 +99,7 @@ func omission(parts string, cause error) string {
 // spaceForNext returns how large the next backup in a directory may be. That is 0 if the disk's size
 // is unknown, and negative, with the reason, if there is no space.
 func (b *Backups) spaceForNext(dir string) (int64, error) {
-	if err := b.ensureDir(dir); err != nil {
+	if err := b.EnsureDir(dir); err != nil {
 		return -1, err
 	}
 	if _, err := os.Stat(dir); err != nil {

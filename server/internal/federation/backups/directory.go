@@ -66,9 +66,9 @@ func (b *Backups) ownDir() string {
 
 func (b *Backups) isOwnDir(dir string) bool { return filepath.Clean(dir) == b.ownDir() }
 
-// ensureDir creates dir if it is the node's own. Any other missing directory may be a disk that is
+// EnsureDir creates dir if it is the node's own. Any other missing directory may be a disk that is
 // not mounted, and creating it would hide that.
-func (b *Backups) ensureDir(dir string) error {
+func (b *Backups) EnsureDir(dir string) error {
 	if !b.isOwnDir(dir) {
 		return nil
 	}

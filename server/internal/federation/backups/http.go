@@ -47,15 +47,26 @@ func (b *Backups) serveBackup(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer made.Close()
-	header := w.Header()
-	header.Set("Content-Type", "application/octet-stream")
-	header.Set("Content-Length", strconv.FormatInt(size, 10))
-	header.Set("Content-Disposition", `attachment; filename="`+b.Config.Name+"-"+m.Made.Std().Format("20060102T150405Z")+BackupSuffix+`"`)
-	header.Set("Cache-Control", "no-store")
-	header.Set("Repr-Digest", "sha-256=:"+base64.StdEncoding.EncodeToString(sum)+":") // RFC 9530
+	setHeaders(w, b.Config.Name+"-"+m.Made.Std().Format("20060102T150405Z")+BackupSuffix, size, sum)
 	if _, err := io.Copy(w, made); err != nil {
 		b.Log.Warn("a backup download was interrupted", "error", err)
 	}
+}
+
+// ServeBytes sends a small file in the way of a backup.
+func ServeBytes(w http.ResponseWriter, name string, content []byte) {
+	sum := sha256.Sum256(content)
+	setHeaders(w, name, int64(len(content)), sum[:])
+	_, _ = w.Write(content) // the client notices what is missing
+}
+
+func setHeaders(w http.ResponseWriter, name string, size int64, sum []byte) {
+	header := w.Header()
+	header.Set("Content-Type", "application/octet-stream")
+	header.Set("Content-Length", strconv.FormatInt(size, 10))
+	header.Set("Content-Disposition", `attachment; filename="`+name+`"`)
+	header.Set("Cache-Control", "no-store")
+	header.Set("Repr-Digest", "sha-256=:"+base64.StdEncoding.EncodeToString(sum)+":") // RFC 9530
 }
 
 // contentsAskedFor reads the query of a download. It has events and history, unless settings_only

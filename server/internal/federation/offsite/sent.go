@@ -174,6 +174,8 @@ func (s *Sent) due() bool {
 	switch {
 	case !exists, header.Recipient != recipient, age < 0, age > maxBackupAge, s.backups.RootSince(header.Made):
 		return true
+	case s.backups.LacksRevocation(header.Revision): // a restore from a consumer gets its newest backup
+		return true
 	}
 	changed := s.backups.Config.Store.LastChange() != header.Change || s.backups.Changes() != s.changes
 	return changed && age >= s.interval()

@@ -9,6 +9,7 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/core/auth"
+	"banyan/server/internal/core/senders"
 
 	"connectrpc.com/connect"
 )
@@ -47,6 +48,9 @@ func (a *API) authenticateRequest(ctx context.Context, requirement access.Requir
 	}
 	if tooMany := a.node.Auth.Limits.Admit(&caller, address); tooMany != nil {
 		return ctx, tooMany
+	}
+	if a.node.Auth.IsHeld(&caller) && !senders.IsDelivery(ctx) {
+		caller, err = auth.Caller{From: address, Address: address}, auth.ErrHeld
 	}
 	switch requirement.Who {
 	case access.Public:

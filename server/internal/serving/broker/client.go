@@ -149,6 +149,10 @@ func (c *client) decider() (*access.Decider, error) {
 	return d, nil
 }
 
+// isHeld reports whether the client may only publish readings and events. Its subscriptions to device
+// topics are accepted, so that it stays connected, and get messages once it is released.
+func (c *client) isHeld() bool { return c.broker.Auth.IsHeld(&c.caller) }
+
 func (c *client) has(d *access.Decider, right model.Right, e access.Entity) bool {
 	return d.Decide(access.Question{Principal: c.caller.Principal, Entity: e, Need: right}).Allowed
 }
@@ -227,7 +231,7 @@ func (c *client) MayReceive(topic string) bool {
 	visible, known := c.visible[topic]
 	if !known {
 		place, path, err := c.broker.place(topic)
-		visible = err == nil && (place.Public || c.has(d, model.RightView, access.Entity{Path: path}))
+		visible = err == nil && (place.Public || !c.isHeld() && c.has(d, model.RightView, access.Entity{Path: path}))
 		c.visible[topic] = visible
 	}
 	return visible

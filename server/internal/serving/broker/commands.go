@@ -11,6 +11,7 @@ import (
 	"banyan/devices/mqtt"
 	"banyan/model"
 	"banyan/server/internal/core/audit"
+	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/senders"
 	"banyan/store"
 )
@@ -41,6 +42,9 @@ func (c *client) checkCommand(request *mqtt.Request) error {
 	d, err := c.decider()
 	if err != nil {
 		return err
+	}
+	if c.isHeld() {
+		return auth.ErrHeld
 	}
 	for _, segments := range request.Contexts {
 		path, err := c.broker.pathOf(segments)

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"banyan/model"
+	"banyan/server/internal/core/auth"
 	"banyan/server/internal/serving/broker/engine"
 	"banyan/server/internal/serving/broker/packet"
 )
@@ -93,10 +94,14 @@ func (c *client) Subscribe(ctx context.Context, s *engine.Subscription) error {
 	if _, replies := below.step(sectionReplies); inTree && replies && isReserved(s.Filter) {
 		useful = true
 	}
-	refusal := model.Errorf(model.KindDenied, "%s may see nothing there", c.caller.Principal.Chain.Person.Name)
+	var refusal error = model.Errorf(model.KindDenied, "%s may see nothing there", c.caller.Principal.Chain.Person.Name)
 	for _, section := range []string{sectionValues, sectionAlerts, sectionEvents, sectionAlertLog} {
 		f, selected := below.step(section)
 		if !inTree || !selected || len(f) == 0 {
+			continue
+		}
+		if c.isHeld() {
+			refusal = auth.ErrHeld
 			continue
 		}
 		levels := len(f)

@@ -57,6 +57,9 @@ func (c *client) request(ctx context.Context, m engine.Message) engine.Result {
 }
 
 func (c *client) command(ctx context.Context, section, target string, payload []byte, outcome *reply) error {
+	if c.isHeld() {
+		return auth.ErrHeld
+	}
 	if err := c.broker.Auth.Limits.Admit(&c.caller, c.caller.Address); err != nil {
 		return err
 	}
