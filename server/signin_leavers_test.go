@@ -1,6 +1,7 @@
 package server
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"net/http"
 	"strings"
@@ -231,4 +232,32 @@ func TestSSODaysBeginAtTheUpgrade(t *testing.T) {
 	}
 	p.pass(11 * day)
 	p.awaitOwner(token, "")
+}
+
+func TestSignOutOnAFullDiskOutlastsARestart(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	n, disk, _ := finder(t)
+	n.set("/users/admin", auth.SettingPassword, model.String("correct horse"))
+	var hashes []auth.TokenHash
+	for range 2 {
+		token, _, err := n.auth.Sessions.Login(t.Context(), AdminName, "correct horse", "", "127.0.0.1:1")
+		if err != nil {
+			t.Fatal(err)
+		}
+		hashes = append(hashes, sha256.Sum256([]byte(token)))
+	}
+
+	disk.refuses.Store(true)
+	n.auth.Sessions.EndWhere(func(open *auth.Session) bool { return open.Hash == hashes[0] })
+	if n.auth.Sessions.Sync(t.Context()) == nil {
+		t.Fatal("the disk is not full")
+	}
+	n.stop()
+	n.start("berlin")
+	for i, want := range []bool{false, true} {
+		if _, open := n.auth.Sessions.Caller(hashes[i], ""); open != want {
+			t.Errorf("session %d is open: %t", i, open)
+		}
+	}
 }

@@ -87,7 +87,7 @@ func (a *Auth) Module() controller.Module {
 
 func (a *Auth) start(ctx context.Context) error {
 	env := &a.External.env
-	if err := a.Sessions.load(ctx, env.Commits, env.Cluster != nil); err != nil {
+	if err := a.Sessions.load(ctx, env.Commits, env.Dir, env.Cluster != nil); err != nil {
 		return err
 	}
 	if err := a.External.loadMembers(ctx); err != nil {

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -51,6 +52,7 @@ type storedSessions struct {
 	mu      sync.Mutex           // held while records are written; taken before sessions.mu
 	commits *controller.Commits  // nil until the stored sessions are loaded
 	used    map[string]time.Time // of each record, by key
+	ended   endedSessions
 }
 
 // passwordDigest ties a stored session to a password. A leader can fail between changing a password
@@ -62,7 +64,11 @@ func passwordDigest(hash string) []byte {
 
 // load resumes the stored sessions, and makes sessions durable from now on. Records without Restore were
 // kept current only in a cluster, so a single node discards those.
-func (s *sessions) load(ctx context.Context, commits *controller.Commits, clustered bool) error {
+func (s *sessions) load(ctx context.Context, commits *controller.Commits, dir string, clustered bool) error {
+	if err := s.stored.ended.load(filepath.Join(dir, endedFile)); err != nil {
+		return err
+	}
+
 	records := map[string]sessionRecord{}
 	err := s.store.Records(ctx, sessionSpace, "", func(key string, value []byte) error {
 		var r sessionRecord
@@ -76,7 +82,7 @@ func (s *sessions) load(ctx context.Context, commits *controller.Commits, cluste
 	for key, r := range records {
 		current := r.Restore == restore || r.Restore == "" && clustered
 		used[key] = r.Used
-		if current && err == nil {
+		if current && err == nil && !s.stored.ended.has(key) {
 			if r.Restore == "" {
 				used[key] = time.Time{} // makes the record outdated
 			}
@@ -135,6 +141,20 @@ func (s *sessions) Sync(ctx context.Context) error {
 		return nil
 	}
 	changes, used := s.unstored()
+	err := s.commitRecords(ctx, changes, used)
+
+	var ended []string
+	for key := range s.stored.used {
+		if _, open := used[key]; !open {
+			ended = append(ended, key)
+		}
+	}
+	_ = s.stored.ended.store(ended) // the caller learns from err that the end is not durable
+	return err
+}
+
+// commitRecords commits what unstored has returned. s.stored.mu must be held.
+func (s *sessions) commitRecords(ctx context.Context, changes []store.Change, used map[string]time.Time) error {
 	for some := range slices.Chunk(changes, sessionsInCommit) {
 		if _, err := s.stored.commits.Do(ctx, store.Commit{Changes: some}); err != nil {
 			return err
