@@ -141,7 +141,7 @@ func (n *Node) allModules() []controller.Module {
 		{Name: "folders", Kinds: []controller.Declaration{{Schema: controller.FolderSchema, Kind: controller.Kind{Controller: controller.Folders{}, Movable: true}}}},
 		n.commits.Module(),
 		damage.Module(n.env(), n.router.Decider),
-		revocations.Module(revocations.Config{Env: n.env(), Auth: n.auth, Backups: n.backups, Sealer: n.sealer}), // before auth, which reads its holds
+		revocations.Module(revocations.Config{Env: n.env(), Auth: n.auth, Accounts: n.authors.Accounts, Backups: n.backups, Sealer: n.sealer}), // before auth, which reads its holds
 		n.auth.Module(),
 		displays.Module(n.env(), n.auth),
 		n.authors.Module(),

@@ -90,6 +90,9 @@ func TestRestoreKeepsRevocations(t *testing.T) {
 	n.ok(n.token, "remove /users/removed")
 	n.user("removed") // a newcomer with that name
 	n.ok(n.token, "set /users/disabled:enabled", "false")
+	if err := n.authors.Accounts.Stop(t.Context(), "disabled", ""); err != nil {
+		t.Fatal(err)
+	}
 	n.ok(n.token, "set /users/robbed:password", "a new password")
 	n.ok(n.token, "create /roles/viewers role", "rules=pattern,right\n/**,view")
 	n.ok(n.token, "set /users/demoted:roles", "viewers")
@@ -109,6 +112,9 @@ func TestRestoreKeepsRevocations(t *testing.T) {
 		n.refuses("404", confined, "set /devices/vault:setpoint", "50")
 		n.ok(confined, "set /devices/oven:setpoint", "50")
 		n.awaitAudit("/users/removed")
+		if stops := fmt.Sprint(n.authors.Accounts.Stops()); !strings.Contains(stops, "disabled") || strings.Contains(stops, "demoted") {
+			t.Errorf("what the dismissed user saved must stay stopped: %s", stops)
+		}
 	}
 	n.expectLogin(http.StatusOK, codes[1])
 }
@@ -147,6 +153,7 @@ func TestHeldTokensOnlyDeliver(t *testing.T) {
 	address := porttest.Reserve(t)
 	n.simulator("/devices/oven")
 	n.ok(n.token, "create /devices/broker mqtt-broker", "listen="+address)
+	n.ok(n.token, "create /metrics/default metrics-receiver")
 	n.user("olga", rule("/**", model.RightConfigure))
 	made := n.ok(n.token, "call /users/olga:create_token", "name=sensor")
 	token := made["token"]

@@ -29,7 +29,7 @@ const provider = new Provider(issuer, {
   claims: { openid: ['sub'], profile: ['preferred_username', 'name', 'groups'], email: ['email'] },
   cookies: { keys: [randomUUID()] },
   features: { devInteractions: { enabled: false } }, // their pages load fonts from the internet
-  findAccount: (_, id) => PEOPLE[id] && ({ accountId: id, claims: () => ({ sub: id, ...PEOPLE[id] }) }),
+  findAccount: (_, id) => PEOPLE[id] && { accountId: id, claims: () => ({ sub: id, ...PEOPLE[id] }) },
   jwks: { keys: [generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey.export({ format: 'jwk' })] },
   pkce: { required: () => true },
   rotateRefreshToken: true,
@@ -52,7 +52,8 @@ async function interact(request, response) {
 
 const protocol = provider.callback();
 server.on('request', async (request, response) => {
-  if (request.url !== '/people') return (request.url.startsWith('/interaction/') ? interact : protocol)(request, response);
+  if (request.url !== '/people')
+    return (request.url.startsWith('/interaction/') ? interact : protocol)(request, response);
   PEOPLE = await json(request);
   response.end();
 });

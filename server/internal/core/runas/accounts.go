@@ -27,8 +27,9 @@ const (
 // only watch can go on without them. It compares the users with its records whenever the authorizer is
 // rebuilt. So no change of a user waits for it or bypasses it, and no definition stops in between.
 type Accounts struct {
-	cfg  Config
-	wake chan struct{} // capacity 1
+	cfg     Config
+	wake    chan struct{} // capacity 1
+	stopped chan struct{} // capacity 1; see Stopped
 
 	storing sync.Mutex // held during a commit, so that an older record never replaces a newer one
 
@@ -39,7 +40,7 @@ type Accounts struct {
 }
 
 func newAccounts(cfg Config) *Accounts {
-	return &Accounts{cfg: cfg, wake: make(chan struct{}, 1), unstored: map[model.ContextID]bool{}}
+	return &Accounts{cfg: cfg, wake: make(chan struct{}, 1), stopped: make(chan struct{}, 1), unstored: map[model.ContextID]bool{}}
 }
 
 // load reads the records. The user of a damaged one keeps no rights.
@@ -169,6 +170,7 @@ func (a *Accounts) edit(ctx context.Context, change func(*account) bool) error {
 // Stop takes all rights from what the users of a name have saved so far, or with a token, from what was
 // saved with that. Enabling the user again does not give them back.
 func (a *Accounts) Stop(ctx context.Context, name, token string) error {
+	defer controller.Signal(a.stopped)
 	return a.edit(ctx, func(next *account) bool {
 		switch {
 		case next.Name != name, slices.Contains(next.StoppedTokens, token):

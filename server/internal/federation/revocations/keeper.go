@@ -18,6 +18,7 @@ import (
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/runas"
 	"banyan/server/internal/federation/backups"
 	"banyan/store/backup"
 	"banyan/tree"
@@ -34,9 +35,10 @@ const (
 // Config holds the module's dependencies.
 type Config struct {
 	controller.Env
-	Auth    *auth.Auth
-	Backups *backups.Backups
-	Sealer  *pki.Sealer
+	Auth     *auth.Auth
+	Accounts *runas.Accounts
+	Backups  *backups.Backups
+	Sealer   *pki.Sealer
 }
 
 // keeper keeps the record in backup_dir current. A change reaches it about a second after it was confirmed.
@@ -86,6 +88,7 @@ func (k *keeper) run(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 		case <-k.wake:
+		case <-k.Accounts.Stopped():
 		case <-k.Auth.AccessRecordsChanged():
 		case <-time.After(wait):
 			renew = true
@@ -178,7 +181,7 @@ func (k *keeper) read(ctx context.Context) (*record, error) {
 	}
 
 	var err error
-	r.State, err = readState(ctx, k.Store, k.Sealer, contexts)
+	r.State, err = readState(ctx, k.Store, k.Sealer, contexts, k.Accounts.Stops())
 	r.State.mapPrefixes(func(path model.Path) model.Path {
 		if c, there := k.Tree.Lookup(path); there && controller.Own(&c) {
 			r.Anchors[path.String()] = c.ID

@@ -60,9 +60,14 @@ func (k *keeper) apply(ctx context.Context, p *pending) error {
 	// Deeper contexts are removed first, and a context is created once its path is free.
 	var removals, others []step
 	for _, s := range p.Steps {
-		if s.Remove {
+		switch {
+		case s.Stop != nil:
+			if err := k.Accounts.Stop(ctx, s.Stop.Name, s.Stop.Token); err != nil {
+				return err
+			}
+		case s.Remove:
 			removals = append(removals, s)
-		} else {
+		default:
 			others = append(others, s)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/releases"
+	"banyan/server/internal/core/runas"
 	"banyan/server/internal/federation/links"
 	"banyan/store"
 	"banyan/store/backup"
@@ -126,7 +127,11 @@ func readBackup(ctx context.Context, dir string, sealer *pki.Sealer) (saved cont
 				contexts = append(contexts, tree.Context{ID: p.ID, Path: p.Path, Label: p.Label, Schema: p.Schema, Settings: p.Settings})
 			}
 		}
-		saved.state, err = readState(ctx, s, sealer, contexts)
+		stops, err := runas.StoredStops(ctx, s)
+		if err != nil {
+			return err
+		}
+		saved.state, err = readState(ctx, s, sealer, contexts, stops)
 		return err
 	})
 	return saved, err

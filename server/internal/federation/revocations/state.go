@@ -13,6 +13,7 @@ import (
 	"banyan/proto/modelv1"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/runas"
 	"banyan/server/internal/federation/links"
 	"banyan/store"
 	"banyan/tree"
@@ -39,6 +40,7 @@ type entry struct {
 	// Settings are encoded by encode. A damaged one is left out, so that a restore can repair it.
 	Settings map[string][]byte            `json:"settings,omitempty"`
 	Records  map[string]auth.AccessRecord `json:"records,omitempty"`
+	Stop     *runas.Stop                  `json:"stop,omitempty"` // makes this an entry without a context
 }
 
 // keyOf identifies a context across a restore, and returns its settings that decide about access. The key
@@ -71,13 +73,17 @@ func keyOf(c *tree.Context) (key string, settings []string) {
 }
 
 // readState returns the state of a node's own contexts.
-func readState(ctx context.Context, s *store.Store, sealer *pki.Sealer, contexts []tree.Context) (state, error) {
+func readState(ctx context.Context, s *store.Store, sealer *pki.Sealer, contexts []tree.Context, stops map[string]runas.Stop) (state, error) {
 	records, err := auth.AccessRecords(ctx, s, sealer)
 	if err != nil {
 		return nil, err
 	}
 
 	all := state{}
+	for key, stop := range stops {
+		path, _ := controller.UsersPath.Child(stop.Name) // it was a user's name
+		all[key] = &entry{Path: path, Stop: &stop}
+	}
 	for i := range contexts {
 		c := &contexts[i]
 		key, names := keyOf(c)

@@ -10,6 +10,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/runas"
 	"banyan/server/internal/federation/links"
 )
 
@@ -21,6 +22,7 @@ type step struct {
 	Remove   bool              `json:"remove,omitempty"`
 	Settings map[string][]byte `json:"settings,omitempty"`
 	Records  map[string][]byte `json:"records,omitempty"` // by space; an empty one is deleted
+	Stop     *runas.Stop       `json:"stop,omitempty"`    // if set, it is all that the step does
 }
 
 // stepsBetween returns what turns the access of one state into that of later ones, which are in the order
@@ -29,6 +31,9 @@ func stepsBetween(before state, later ...state) []step {
 	var steps []step
 	roles := map[string]bool{} // that the remaining users have
 	for key, e := range before {
+		if e.Stop != nil { // it lasts
+			continue
+		}
 		s := e.stepTo(key, later)
 		if s.Remove || len(s.Settings)+len(s.Records) > 0 {
 			steps = append(steps, s)
@@ -41,18 +46,18 @@ func stepsBetween(before state, later ...state) []step {
 		}
 	}
 
-	// A new role or foreign user can take rights away.
+	// A new role, foreign user or stop can take rights away.
 	added := state{}
 	for _, after := range later {
 		for key, e := range after {
 			restricts := e.Kind == controller.KindForeign || e.Kind == controller.KindRole && roles[e.Path.Base()]
-			if before[key] == nil && restricts {
+			if before[key] == nil && (restricts || e.Stop != nil) {
 				added[key] = e
 			}
 		}
 	}
 	for _, e := range added {
-		steps = append(steps, step{Path: e.Path, Kind: e.Kind, Settings: e.Settings})
+		steps = append(steps, step{Path: e.Path, Kind: e.Kind, Settings: e.Settings, Stop: e.Stop})
 	}
 
 	slices.SortFunc(steps, func(a, b step) int { return cmp.Compare(a.Path.String(), b.Path.String()) })
@@ -89,6 +94,8 @@ func (e *entry) stepTo(key string, later []state) step {
 // what describes a step without any value.
 func (s *step) what() string {
 	switch {
+	case s.Stop != nil:
+		return "definitions stopped"
 	case s.Remove:
 		return "removed"
 	case s.ID.IsZero():
