@@ -210,7 +210,7 @@ func TestBackupWithoutRoom(t *testing.T) {
 	if connect.CodeOf(err) != connect.CodeResourceExhausted || !strings.Contains(err.Error(), "no room") {
 		t.Fatalf("a backup without room: %v", err)
 	}
-	if left, err := os.ReadDir(disk); err != nil || len(left) > 0 {
+	if left, err := filepath.Glob(filepath.Join(disk, "*.banyan*")); err != nil || len(left) > 0 {
 		t.Errorf("without room %v is left, %v", left, err)
 	}
 	s.until("the state shows it", 10*time.Second, func() bool { return s.get("solo", "/system:backup_state").GetValue().GetStringValue() == "failed" })

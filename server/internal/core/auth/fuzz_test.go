@@ -1,6 +1,9 @@
 package auth
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 func FuzzStoredHash(f *testing.F) {
 	f.Add("$argon2id$v=19$m=65536,t=3,p=1$c2FsdHNhbHQ$MDEyMzQ1Njc4OWFiY2RlZg")
@@ -20,6 +23,20 @@ func FuzzTokenNetworks(f *testing.F) {
 		for _, n := range nets {
 			if !n.IsValid() || n != n.Masked() {
 				t.Errorf("%q gave %v", text, n)
+			}
+		}
+	})
+}
+
+func FuzzStoredLockout(f *testing.F) {
+	f.Add([]byte(`[{"bob":[999,999,999,999,999],"ann":[5000,5000,5000,5000,5000]},{"10.0.0.1":[1]},null,null]`))
+	f.Fuzz(func(t *testing.T, encoded []byte) {
+		now := time.Unix(1000, 0)
+		l := lockout{now: func() time.Time { return now }}
+		l.decode(encoded)
+		for _, held := range l.Locks() {
+			if held.until.After(now.Add(lockoutWindow)) {
+				t.Errorf("%s is locked until %s", held.What, held.until)
 			}
 		}
 	})

@@ -65,7 +65,7 @@ func (r *Restore) Prepare(ctx context.Context, dir string, done *backup.Restored
 	if err != nil {
 		return err
 	}
-	saved, err := readBackup(ctx, dir, sealer)
+	saved, err := loadContents(ctx, dir, sealer)
 	if err != nil {
 		return err
 	}
@@ -106,7 +106,7 @@ type contents struct {
 	sendsRevocations bool
 }
 
-func readBackup(ctx context.Context, dir string, sealer *pki.Sealer) (saved contents, err error) {
+func loadContents(ctx context.Context, dir string, sealer *pki.Sealer) (saved contents, err error) {
 	err = store.Peek(ctx, dir, sealer, func(s *store.Store) error {
 		own, err := s.Own(ctx)
 		if err != nil {

@@ -91,7 +91,7 @@ func readState(ctx context.Context, s *store.Store, sealer *pki.Sealer, contexts
 			continue
 		}
 		e := &entry{ID: c.ID, Path: c.Path, Kind: c.Schema.Kind, Label: c.Label, Records: records[c.ID.String()]}
-		e.Settings, err = readSettings(ctx, s, c, names)
+		e.Settings, err = settingsOf(ctx, s, c, names)
 		if err != nil {
 			return nil, err
 		}
@@ -100,8 +100,8 @@ func readState(ctx context.Context, s *store.Store, sealer *pki.Sealer, contexts
 	return all, nil
 }
 
-// readSettings returns stored values, so a setting with its default has none.
-func readSettings(ctx context.Context, s *store.Store, c *tree.Context, names []string) (map[string][]byte, error) {
+// settingsOf returns stored values, so a setting with its default has none.
+func settingsOf(ctx context.Context, s *store.Store, c *tree.Context, names []string) (map[string][]byte, error) {
 	settings := map[string][]byte{}
 	for _, name := range names {
 		i := c.Schema.SettingIndex(name)
