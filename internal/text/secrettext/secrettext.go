@@ -82,7 +82,9 @@ func (s *scanner) scan() []span {
 	s.scanLogins()
 	s.scanTokens()
 	s.scanLongOptions()
-	s.scanItemKeys()
+	if s.Kind == "device-profile" {
+		s.scanItemKeys()
+	}
 	if s.Setting == settingArguments {
 		s.scanShortOptions()
 	}

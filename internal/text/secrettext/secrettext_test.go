@@ -37,16 +37,20 @@ var examples = map[place][]string{
 		"https://b.s3.amazonaws.com/o?X-Amz-Expires=60&X-Amz-Signature=«4f3a9c1be27d4f60»", `{"url":"https://h/?a=1\u0026token=«abc»\u0026b=2"}`,
 		`{"user": "u", "password": "«a \"b\" c»"}`, "headers: 'Authorization: Bearer «abc»'", `api_key = "«abc»"`, "run --password «pw» -v", "use «btk_0123456789abc» once",
 		"- {targets: [h], labels: {__param_token: «abc»}}", "- {target_label: __param_key, replacement: «0f3a9c1b»}\n- {target_label: a, replacement: b}",
-		"- replacement: '«abc»'\n  target_label: __param_token", `key: "pgsql.ping[\"tcp://h\",\"u\",\"«pw»\"]"`,
+		"- replacement: '«abc»'\n  target_label: __param_token",
 		"-----BEGIN EC PRIVATE KEY-----\n«abc\ndef»\n-----END EC PRIVATE KEY-----",
 
 		"https://h/?page=health&key=temperature&code=DE&sort_key=name&page_token=a1b2c3d4e5", "https://h/?token=&auth=true&bypass=cache", "https://u@h/a:b@c",
 		"https://git.example.org/a/commit/4f3a9c1be27d4f604f3a9c1be27d4f60", "https://h/services/Billing24", "https://h/docs/webhooks/getting-started",
 		"mailto:ops@example.org", "image:1.2@sha256:4f3a", "/devices/*:token", "/devices/token:state", "Mon 09:00@home", "ops@example.org, a@b.c",
 		`kube_secret_info{namespace="a", secret="db-x7k2p9qq"}`, `token == "a"`, "community=maple, secret=no", "Wrong password: ask the service desk.",
-		"password: {secret: devices/db/password}", "token_file: /run/token", `key: "db.sessions[monitor,{$DB.PASSWORD}]"`, `key: "pgsql.ping[h,u,{$PG.PASSWORD}]"`,
-		`key: "mysql.dbsize[h,3306,shop]"`, "https://h/?token=${token}", "https://h/?token={{.Token}}", `{"text":"password=","token":5}`, "bad_password:\n  oid: 1.3.6",
+		"password: {secret: devices/db/password}", "token_file: /run/token",
+		"https://h/?token=${token}", "https://h/?token={{.Token}}", `{"text":"password=","token":5}`, "bad_password:\n  oid: 1.3.6",
 		"- {source_labels: [a], target_label: __param_token, replacement: $1}",
+	},
+	{Kind: "device-profile"}: {
+		`key: "pgsql.ping[\"tcp://h\",\"u\",\"«pw»\"]"`,
+		`key: "db.sessions[monitor,{$DB.PASSWORD}]"`, `key: "pgsql.ping[h,u,{$PG.PASSWORD}]"`, `key: "mysql.dbsize[h,3306,shop]"`,
 	},
 	hook: {
 		"http://h/services/«Tulip123»", "https://ntfy.sh/«alarms»",
@@ -105,7 +109,7 @@ func TestTablesAndSpellings(t *testing.T) {
 func TestLongTextsTakeLinearTime(t *testing.T) {
 	for _, part := range []string{"?key=", "token: ", "token: a:", "://", "a:@", "--token ", "mysql.a[", "-p\n", "= ", "replacement: ", "token='", "=%25", "://h/a", "a", "PRIVATE KEY-----"} {
 		began := time.Now()
-		plugin("a").Secrets(strings.Repeat(part, 1<<19/len(part)))
+		place{Kind: "device-profile", Setting: "arguments"}.Secrets(strings.Repeat(part, 1<<19/len(part)))
 		if took := time.Since(began); took > 10*time.Second {
 			t.Errorf("%q took %s", part, took)
 		}
@@ -119,9 +123,11 @@ func FuzzMasked(f *testing.F) {
 			f.Add(text, "token")
 		}
 	}
+	f.Add("a", "pgsql.a[")
 	f.Fuzz(func(t *testing.T, text, other string) {
 		plugin("a").Secrets(text)
 		params.Secrets(text)
+		place{Kind: "device-profile"}.Secrets(text)
 		encoded, _ := json.Marshal([]any{text, map[string]any{other: text}, other, 1})
 		if masked := secrettext.Masked(string(encoded)); !json.Valid([]byte(masked)) {
 			t.Errorf("%s is masked as %s", encoded, masked)
