@@ -32,6 +32,7 @@ var unfuzzed = map[string]string{
 	"cmd/banyan/internal/cli.ReadProfile":            "reads a file that the program wrote itself, with encoding/json",
 	"cmd/banyan/internal/cli.decodeHTTPError":        "leaves all decoding to encoding/json",
 	"cmd/banyan/internal/admin.readSecrets":          "takes the whole text of a file as a secret",
+	"access.ParseSnapshot":                           "calls ParseRestriction, which is fuzzed",
 	"cmd/banyan/internal/admin.readKeyFile":          "reads a file as text for backup.ParseKey",
 	"cmd/banyan/internal/contexts.readSecretsFile":   "reads a file for settingsfile.ReadSecrets, which is fuzzed",
 	"devices/coap.connected.ReadFrom":                "passes a datagram on to the DTLS library, and decodes nothing",
