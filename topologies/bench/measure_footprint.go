@@ -116,7 +116,12 @@ func measureFootprint(ctx context.Context, o *options) (*footprintResult, error)
 	r.devices = len(site.Devices())
 
 	return r, inDirectory(func(dir string) error {
-		current, release, err := buildPrograms(ctx, dir, &options{release: footprintRelease})
+		var current, release string
+		if r.alone {
+			current, err = buildCurrent(ctx, dir)
+		} else {
+			current, release, err = buildPrograms(ctx, dir, &options{release: footprintRelease})
+		}
 		if err != nil {
 			return err
 		}
