@@ -90,7 +90,7 @@ func TestChannelSeesOnlyTheExportsThatAllowIt(t *testing.T) {
 		if name == "at the site" { // its consumer mounts both
 			who.Restriction.Ways = append(who.Restriction.Ways, Way{Export: "wide", Filters: who.Restriction.Ways[0].Filters})
 		}
-		who.Author, site.authors = "eva", map[AuthorKey]*Restriction{{"up", "eva"}: who.Restriction}
+		who.Author, site.authors = "eva", map[AuthorKey]*Restriction{{Link: "up", Author: "eva"}: who.Restriction}
 		who.Restriction = nil
 
 		narrowed, decision := site.ForChannel(who, model.MustPath("/channels/staff"), "email")
