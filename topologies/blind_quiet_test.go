@@ -1,6 +1,7 @@
 package topologies
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/netip"
@@ -116,9 +117,10 @@ func (q *quietRun) add(node, kind string) {
 	q.must(addOffice(q.Context(), q.at(node), slices.DeleteFunc(officeDevices(q.site, q.house), func(d demoContext) bool { return d.kind != kind })))
 }
 
-// watch defines a limit that no value reaches.
+// watch defines a limit that no value reaches. QUIET_WATCH replaces its pattern, since a limit on every
+// variable takes most of a long run's time.
 func (q *quietRun) watch(node, pattern string) {
-	q.create(node, "/alerts/everything", "alert", "watch="+pattern, "critical_at=1e30")
+	q.create(node, "/alerts/everything", "alert", "watch="+cmp.Or(os.Getenv("QUIET_WATCH"), pattern), "critical_at=1e30")
 }
 
 // expectQuiet lets time pass: a week with TRIALS=full, or as long as QUIET_FOR says. QUIET_POLL makes
