@@ -19,6 +19,8 @@ func TestSecretsAreDeclared(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
 	open := map[string]bool{"node:audit_head": true, "token:tokens": true, "email:oauth_token_url": true}
+	// The ID of a token is the name of its context, and the audit log has to show it.
+	open["node:hand_over_authored:token_id"], open["node:stop_authored:token_id"] = true, true
 	for kind, k := range n.kinds {
 		for _, s := range k.Schema.Settings {
 			text := s.Type == model.TypeString || s.Type == model.TypeBytes
@@ -30,7 +32,7 @@ func TestSecretsAreDeclared(t *testing.T) {
 			for _, fields := range [][]model.Field{f.Parameters, f.Results} {
 				for _, field := range fields {
 					text := field.Type == model.TypeString || field.Type == model.TypeBytes
-					if text && soundsSecret.MatchString(field.Name) && !field.Secret {
+					if text && soundsSecret.MatchString(field.Name) && !field.Secret && !open[kind+":"+f.Name+":"+field.Name] {
 						t.Errorf("%s of the function %s of the kind %s is not secret", field.Name, f.Name, kind)
 					}
 				}
