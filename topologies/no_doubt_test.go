@@ -45,7 +45,7 @@ func (q *quietRun) qualities(node string, address model.Address, from string) st
 func billedSince(since time.Time) string {
 	first, last := since.UTC().AddDate(0, 0, 1).Format(time.DateOnly), time.Now().UTC().AddDate(0, 0, -1).Format(time.DateOnly)
 	if first <= last {
-		return "&timezone=UTC&period=" + first + ".." + last
+		return "&period=" + first + ".." + last
 	}
 	return "&step=none&period=" + time.Since(since).Truncate(time.Minute).String()
 }
