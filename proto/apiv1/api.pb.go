@@ -5812,7 +5812,7 @@ type EventGap struct {
 	Receiver      bool                   `protobuf:"varint,3,opt,name=receiver,proto3" json:"receiver,omitempty"` // only what was sent to the device at path is concerned
 	From          string                 `protobuf:"bytes,4,opt,name=from,proto3" json:"from,omitempty"`          // RFC 3339; empty for the beginning of the log
 	Until         string                 `protobuf:"bytes,5,opt,name=until,proto3" json:"until,omitempty"`
-	Reason        string                 `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"` // files, restore, restart, crash, failover, clock if events may be misdated, or late if a rule could not count late events
+	Reason        string                 `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"` // files, restore, restart, crash, failover, not-listening, clock if events may be misdated, or late if a rule could not count late events
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

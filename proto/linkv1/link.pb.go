@@ -6890,7 +6890,7 @@ type EventGap struct {
 	Device        *modelv1.ContextId     `protobuf:"bytes,2,opt,name=device,proto3" json:"device,omitempty"` // the receiver that was not listening, or the log for clock; absent for the whole log
 	From          int64                  `protobuf:"fixed64,3,opt,name=from,proto3" json:"from,omitempty"`   // 0 for the beginning of the log
 	Until         int64                  `protobuf:"fixed64,4,opt,name=until,proto3" json:"until,omitempty"`
-	Reason        string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"` // files, restore, restart, crash, failover, clock or late
+	Reason        string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"` // files, restore, restart, crash, failover, not-listening, clock or late
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
