@@ -9,10 +9,13 @@ func (d *Decider) RightsOf(who Principal) []byte {
 	var rights any
 	if policy := d.policyOf(&who); policy != nil {
 		rights = policy.source
-	} else if r := d.restrictionOf(&who); who.Link != "" && (r.All || len(r.Ways) > 0 || d.Keeps(who)) {
-		rights = r
 	} else {
-		return nil
+		r := d.restrictionOf(&who)
+		isKnown := func() bool { return r.All || len(r.Ways) > 0 || d.Keeps(who) }
+		if who.Link == "" || !isKnown() {
+			return nil
+		}
+		rights = r
 	}
 
 	encoded, _ := json.Marshal(rights) // valid rules always encode

@@ -55,12 +55,13 @@ func (s *scanner) scanPath(host string, start, end int) {
 		segment, _, _ := strings.Cut(s.text[start:end], "/")
 		next := start + len(segment)
 		bot, _, hasColon := strings.Cut(segment, ":")
+		mayBeToken := s.isHook() || inHook && len(segment) >= minHookToken
 		switch {
 		case hasColon && len(bot) > 3 && strings.TrimRight(bot, "0123456789") == "bot": // Telegram
 			s.add(start+len(bot)+1, next)
 		case s.isHook() && host == "ntfy.sh": // the topic is all that protects it
 			s.add(start, next)
-		case (s.isHook() || inHook && len(segment) >= minHookToken) && looksGenerated(segment):
+		case mayBeToken && looksGenerated(segment):
 			s.add(start, next)
 		}
 		inHook = inHook || slices.Contains(hookSegments, strings.ToLower(segment))

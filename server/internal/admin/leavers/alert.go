@@ -37,7 +37,8 @@ func (s *Service) run(ctx context.Context) error {
 	var rescan time.Time
 	for ticks, asked := time.Tick(checkEvery), true; ; {
 		nowVersion, nowHead := s.Accounts.Version(), s.Tree.ChangeHead()
-		if asked || nowVersion != version || nowHead != head && time.Now().After(rescan) {
+		isRescanDue := nowHead != head && time.Now().After(rescan)
+		if asked || nowVersion != version || isRescanDue {
 			version, head = nowVersion, nowHead
 			wait := rescanOtherwise
 			if open, err := s.updateAlerts(ctx); err != nil { // the definition is disabled, or the disk is full

@@ -103,10 +103,11 @@ func (h *handover) take(ctx context.Context, d *definition) error {
 	done, err := h.Router.Execute(ctx, h.successor, router.Request{Op: controller.OpApply, Edits: []router.Edit{edit}})
 	saved, there := h.Tree.Lookup(d.Path)
 	isUnchanged := there && saved.SettingNamed(runas.SettingPrincipal).Equal(d.SettingNamed(runas.SettingPrincipal))
+	keepsAuthor := isUnchanged && d.user != h.successor.Chain.Person.Name
 	switch {
 	case model.KindOf(err) == model.KindConflict && !isUnchanged: // an assignment that was handed over has taken it already
 		return nil
-	case err == nil && done.Mirrored && isUnchanged && d.user != h.successor.Chain.Person.Name:
+	case err == nil && done.Mirrored && keepsAuthor:
 		return model.Errorf(model.KindUnsupported, "it gets a new author only if its address is set again")
 	}
 	return err
@@ -140,7 +141,8 @@ func (h *handover) wouldWatchLess(d *definition) bool {
 	namesPaths := false
 	for _, s := range declared.Settings {
 		text := d.SettingNamed(s.Name).Text()
-		isFilter := s.Means.Has(model.HoldsPaths) && !s.Means.Has(model.Commands) && s.Name != "definitions" && s.Name != "except"
+		isOtherList := s.Name == "definitions" || s.Name == "except"
+		isFilter := s.Means.Has(model.HoldsPaths) && !s.Means.Has(model.Commands) && !isOtherList
 		if !isFilter || text == "" {
 			continue
 		}

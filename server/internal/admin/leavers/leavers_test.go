@@ -276,16 +276,16 @@ func TestRevokedTokenEndsWhatActsButAnExpiredOneDoesNot(t *testing.T) {
 
 		leaked, token := p.withToken()
 		leaked.Create("/spy", "watcher", "paths=/devices/*")
-		leaked.Create("/bomb", "actor", "paths=/devices/*")
+		leaked.Create("/flood", "actor", "paths=/devices/*")
 		p.Admin().Remove(token.String())
-		p.reaches("after the revocation", "/bomb", "")
+		p.reaches("after the revocation", "/flood", "")
 		p.reaches("after the revocation", "/spy", "oven pump")
-		p.alerts("after the revocation", "a token of eva was revoked", "/bomb: stopped")
+		p.alerts("after the revocation", "a token of eva was revoked", "/flood: stopped")
 
 		p.must(functionStop, "user=eva", "token_id="+token.Base())
 		time.Sleep(2 * time.Hour)
 		p.Restart()
-		for path, want := range map[string]string{"/spy": "", "/bomb": "", "/old": "oven pump", "/a": "oven pump"} {
+		for path, want := range map[string]string{"/spy": "", "/flood": "", "/old": "oven pump", "/a": "oven pump"} {
 			p.reaches("in the end", path, want)
 		}
 	})
