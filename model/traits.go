@@ -34,6 +34,7 @@ type Traits struct {
 
 	// These are off unless a kind takes part in the feature.
 
+	Addressed bool // its author is the user who has last set its destination; only a dismissal stops it
 	Alerting  bool // it is on the way from a fault to a user, and covers everything unless it names paths
 	Carried   bool // a handover copies it to the new node if it is about the device alone
 	OverLinks bool // the node above may create this channel; it must connect only through package egress
