@@ -13,6 +13,7 @@ import (
 const (
 	space          = "notify"
 	logPrefix      = "l/" // + sequence number: a finished delivery
+	maskedPrefix   = "m/" // + alert ID: a maskedAlert
 	queuePrefix    = "q/" // + sequence number: a delivery that waits
 	gatheredPrefix = "s/" // + route ID + " " + a name: what waits for the summary of an outage
 	trackedPrefix  = "t/" // + route ID + "/" + alert ID

@@ -37,16 +37,17 @@ type vanishing struct {
 func (d *dispatcher) apply(changes []alerts.Change) {
 	now := d.cfg.Now()
 	for _, c := range changes {
+		d.journalSources(c.After)
 		d.open[c.After.ID] = c.After
 		if c.Closed {
 			delete(d.open, c.After.ID)
 		}
+		if c.Closed && (len(d.routes) > 0 || len(c.After.Sources) > 0) {
+			d.closed[c.After.ID] = c.After
+		}
 		delete(d.vanished, c.After.ID)
 		if len(d.routes) == 0 {
 			continue
-		}
-		if c.Closed {
-			d.closed[c.After.ID] = c.After
 		}
 		if a := c.After; c.Closed && a.Active && len(a.Via) > 0 {
 			if _, recorded := d.cfg.Alerts.End(a.ID); !recorded { // closeMissing decides
@@ -61,15 +62,6 @@ func (d *dispatcher) apply(changes []alerts.Change) {
 				r.offer(o, false, now)
 			}
 		}
-	}
-}
-
-// maskSources removes from a notification what its alert shows of sources that a reader may not see.
-func maskSources(sent *Alert, full *alerts.Alert, r reader) {
-	if a := full.For(r.decider, r.who); a != full {
-		sent.Message, sent.Labels = a.Message, a.Labels
-		sent.Value, sent.Current, sent.Limit = a.Value, a.Current, a.Limit
-		sent.Description, sent.Runbook = a.Description, a.Runbook
 	}
 }
 

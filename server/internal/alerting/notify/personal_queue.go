@@ -27,7 +27,7 @@ func (d *dispatcher) applyRecipientRules(l *lane, now time.Time) {
 
 	if decider := d.cfg.Router.Decider(); decider != l.decider {
 		l.decider = decider
-		d.dropHidden(l, d.userAsReader(l.user), mayNotView(l.user), now)
+		d.applyRights(l, d.userAsReader(l.user), mayNotView(l.user), now)
 	}
 	if l.inQuietHours = d.cfg.OnCall.Resting(l.user, now); l.inQuietHours {
 		d.queue.hold(l, now)
@@ -36,8 +36,8 @@ func (d *dispatcher) applyRecipientRules(l *lane, now time.Time) {
 	}
 }
 
-// dropHidden fails the queued alerts that a reader may no longer view.
-func (d *dispatcher) dropHidden(l *lane, r reader, why string, now time.Time) {
+// applyRights fails the queued alerts that a reader may no longer view, and redacts the others.
+func (d *dispatcher) applyRights(l *lane, r reader, why string, now time.Time) {
 	for _, w := range slices.Clone(l.waiting) {
 		d.queue.finishPart(l, w, d.hiddenFrom(r, w), outcomeFailed, why, now)
 	}
@@ -45,6 +45,13 @@ func (d *dispatcher) dropHidden(l *lane, r reader, why string, now time.Time) {
 		if d.hiddenFrom(r, state)(id) {
 			d.queue.forgetUndelivered(l, id)
 		}
+	}
+
+	for _, w := range l.waiting {
+		d.redact(w, r)
+	}
+	for _, state := range l.undelivered {
+		d.redact(state, r)
 	}
 }
 

@@ -108,6 +108,9 @@ func (d *dispatcher) forgetClosed() {
 				return false
 			}
 		}
+		if !queued[id] && len(a.Sources) > 0 && d.open[id] == nil {
+			d.queue.journal[maskedPrefix+id] = nil
+		}
 		return !queued[id]
 	})
 }

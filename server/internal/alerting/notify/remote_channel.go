@@ -169,11 +169,5 @@ func (d *dispatcher) applyRemoteRights(l *lane, now time.Time) {
 
 	l.decider = r.decider
 	l.refreshes, l.refreshAt = nil, time.Time{}
-	d.dropHidden(l, *r, problemNotExported, now)
-	for _, w := range l.waiting {
-		d.redact(w, *r)
-	}
-	for _, state := range l.undelivered {
-		d.redact(state, *r)
-	}
+	d.applyRights(l, *r, problemNotExported, now)
 }

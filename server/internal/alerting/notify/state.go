@@ -43,6 +43,9 @@ func (d *dispatcher) restore(key string, value []byte) error {
 		id, _, _ := strings.Cut(rest, " ")
 		return d.restoreRoute(id, key, value, (*paging.Tracker).RestoreGathered)
 	}
+	if id, is := strings.CutPrefix(key, maskedPrefix); is {
+		return d.restoreSources(id, value)
+	}
 	if author, is := strings.CutPrefix(key, authorPrefix); is {
 		d.lastRights.put(author, value)
 		return nil

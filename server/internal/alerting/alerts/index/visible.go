@@ -29,11 +29,19 @@ func (a *Alert) For(d *access.Decider, who access.Principal) *Alert {
 	if len(a.Sources) == 0 || subjects.SightOf(nil, d, who).SeesSources(a.Entity(), a.Sources) {
 		return a
 	}
+	return a.Masked()
+}
+
+// Masked returns a copy of the alert without what it shows of its sources.
+func (a *Alert) Masked() *Alert {
 	shown := *a
 	shown.masked = true
 	shown.Message = subjects.MaskedMessage(a.Definition, a.Label, a.Path)
-	shown.Labels = subjects.PlainLabels(a.Labels, a.record.PlainLabels)
 	shown.Value, shown.Current, shown.Limit = "", "", ""
+	if a.record == nil { // it was rebuilt from a masked copy
+		return &shown
+	}
+	shown.Labels = subjects.PlainLabels(a.Labels, a.record.PlainLabels)
 	if len(a.record.Annotations) > 0 {
 		shown.Description, shown.Runbook = "", ""
 	}
