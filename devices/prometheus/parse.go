@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"fmt"
 	"io"
 	"mime"
 	"regexp"
@@ -90,10 +91,23 @@ func parse(body []byte, contentType string) (*exposition, error) {
 		return nil, err
 	}
 	if err != nil {
-		text := err.Error() // the error quotes an input line, which can be of any length
-		return nil, model.Errorf(model.KindInvalid, "the response is not valid metrics: %s", clip.Prefix(text, maxErrorBytes))
+		return nil, model.Errorf(model.KindInvalid, "the response is not valid metrics: %s", clip.Prefix(withoutQuotes(err), maxErrorBytes))
 	}
 	return e, nil
+}
+
+var quoted = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+
+// withoutQuotes returns a parser's error without the input that it quotes. That belongs to a series,
+// which may be hidden from a reader of last_error. A single character stays, such as the < of a web page.
+func withoutQuotes(err error) string {
+	text, _, _ := strings.Cut(err.Error(), " while parsing: ")
+	return quoted.ReplaceAllStringFunc(text, func(quote string) string {
+		if len(quote) == len(`"<"`) || quote == `"\n"` {
+			return quote
+		}
+		return "..."
+	})
 }
 
 func parseAs(body []byte, contentType string) (*exposition, error) {
@@ -108,7 +122,7 @@ func parseAs(body []byte, contentType string) (*exposition, error) {
 		case errors.Is(err, io.EOF):
 			return e, nil
 		case err != nil:
-			return nil, err
+			return nil, fmt.Errorf("after %d samples: %w", len(e.samples), err)
 		case len(e.samples) > maxParts:
 			return nil, errors.New("it has more than a million samples")
 		case entry == textparse.EntryType:
@@ -139,7 +153,7 @@ func (e *exposition) add(parser textparse.Parser) error {
 		}
 	}
 	if name, twice := all.HasDuplicateLabelNames(); twice {
-		return errors.New("a sample of " + s.name + " has the label " + name + " twice")
+		return fmt.Errorf("sample %d has the label %s twice", len(e.samples)+1, name)
 	}
 	if s.name == "" {
 		return errors.New("a sample has no metric name")

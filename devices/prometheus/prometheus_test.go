@@ -415,3 +415,16 @@ func TestTargetGrowsOnlyWhileMemoryIsLeft(t *testing.T) {
 	d = open(t, url, nil) // as after a restart
 	expect(2800, "")
 }
+
+// TestErrorQuotesNoSeries checks last_error, which is visible to those who may not see every series.
+func TestErrorQuotesNoSeries(t *testing.T) {
+	for line, want := range map[string]string{
+		`vault{owner="vault"} vault`: "after 1 samples", `vault{vault} 1 2 3`: "after 1 samples",
+		`vault{a="1",a="2"} 1`: "sample 2 has the label a twice", "<html>": `got "<"`,
+	} {
+		_, err := parse([]byte("up 1\n"+line+"\n"), textFormat)
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "vault") {
+			t.Errorf("%s: %v, want %q", line, err, want)
+		}
+	}
+}

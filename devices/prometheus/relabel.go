@@ -23,7 +23,7 @@ func (t *target) relabel(e *exposition) (*exposition, error) {
 		}
 		s, keep, err := t.relabelSample(set, &e.samples[i])
 		if err != nil {
-			return nil, model.Errorf(model.KindInvalid, "metric_relabel_configs fails for %.80q: %v", e.samples[i].name, err)
+			return nil, model.Errorf(model.KindInvalid, "metric_relabel_configs fails for sample %d: %v", i+1, err)
 		} else if !keep {
 			continue
 		}

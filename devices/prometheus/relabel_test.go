@@ -24,7 +24,7 @@ func TestRelabeling(t *testing.T) {
 		{"untouched series keep their contexts", `[{regex: x, action: labeldrop}]`, `a{job="j"} 1`, `makes job-j job=j {"exported_job":"j","instance":"mock:80"}`},
 		{"the first duplicate counts", `[{regex: x, action: labeldrop}]`, "a{x=\"2\"} 2\na{x=\"1\"} 1", `/a/value [[{0 2 good`},
 		{"the type follows the name", `[{target_label: __name__, replacement: b}]`, "# TYPE a counter\na 1", `Rate of increase`},
-		{"no name", `[{regex: __name__, action: labeldrop}]`, "a 1", `fails for "a": the label __name__ was removed`},
+		{"no name", `[{regex: __name__, action: labeldrop}]`, "a 1", `fails for sample 1: the label __name__ was removed`},
 	} {
 		if got := relabeled(t, test.rules).poll(t, test.body); !strings.Contains(got, test.want) {
 			t.Errorf("%s: got\n%s\nwant %s", test.name, got, test.want)

@@ -3,6 +3,7 @@ package eventrecorder
 import (
 	"context"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -217,7 +218,8 @@ func (w *systemEvents) refreshWatch() {
 			slot := c.Slots.First + tree.Slot(i)
 			s := &watchedState{context: c.ID, path: c.Path, detail: noSlot}
 			for _, name := range []string{devices.VariableLastError, controller.VariableDetail} {
-				if d := c.Schema.VariableIndex(name); d >= 0 {
+				// A summary names other contexts, which a reader of the event may not see.
+				if d := c.Schema.VariableIndex(name); d >= 0 && !slices.Contains(w.subjects.Declared(c.Schema.Kind).Traits.Summaries, name) {
 					s.detail = c.Slots.First + tree.Slot(d)
 				}
 			}
