@@ -103,7 +103,7 @@ type Entity struct {
 	Channel Custody
 
 	summaryOf *model.Schema // the declaration of its kind, if it is a summary
-	kinds     Subjects      // where summaryOf was found; the selections of a grant know no kinds
+	kinds     Subjects      // those of its tree; the selections of a grant know no kinds
 }
 
 // isHealthCheck reports whether the entity is a node's function doctor. It changes nothing, so peers

@@ -1,6 +1,10 @@
 package access
 
-import "banyan/model"
+import (
+	"cmp"
+
+	"banyan/model"
+)
 
 // Omission is a user-readable reason why a selection omits something. It is empty if nothing is
 // omitted.
@@ -40,6 +44,9 @@ func (s *Selection) omits(e *Entity) Omission {
 		}
 		if why := p.omitsKind(e.Path, e.Kind); why != "" {
 			return why
+		}
+		if p.namesExcepted(e.Subject, cmp.Or(s.subjects, e.kinds)) {
+			return OmittedSubject
 		}
 	}
 	if s.omitsQuote(e) {

@@ -18,7 +18,8 @@ func (s *Selection) Varies(kind string) bool {
 	if s.subjects != nil && OfIncident(kind) { // a quote can be hidden by its kind or name too
 		return !s.showsAll(model.Everything)
 	}
-	return s.subjects != nil && HasSubject(kind) && !forAll(s.parts, func(p *part) bool { return p.whole })
+	mayHide := func(p *part) bool { return !p.whole || namesDevices(kind) && p.exceptsDevices(s.subjects) }
+	return s.subjects != nil && HasSubject(kind) && slices.ContainsFunc(s.parts, mayHide)
 }
 
 // SelectsEntity is Selects for a context whose subject is known, or for a transition.

@@ -76,6 +76,7 @@ func (e *Entity) resolve(subjects Subjects) {
 	if subjects == nil {
 		return
 	}
+	e.kinds = subjects
 	e.resolveSummary(subjects)
 	if e.Subject != nil || e.Kind != "" && !HasSubject(e.Kind) {
 		return

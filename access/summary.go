@@ -16,7 +16,7 @@ func (s *Selection) Declared(kind string) *model.Schema {
 
 // AnySummary returns an entity that stands for the summaries of a context; see model.Traits.
 func AnySummary(subjects Subjects, path model.Path, kind string) Entity {
-	e := Entity{Path: path, Kind: kind, Sort: model.EntryVariable, summaryOf: subjects.Declared(kind), kinds: subjects}
+	e := Entity{Path: path, Kind: kind, Sort: model.EntryVariable, summaryOf: subjects.Declared(kind)}
 	e.resolve(subjects)
 	return e
 }
@@ -39,7 +39,7 @@ func (e *Entity) resolveSummary(subjects Subjects) {
 		return
 	}
 	if declared := subjects.Declared(e.Kind); declared.IsSummary(e.Name) && !subjects.LacksParts(e.Path) {
-		e.summaryOf, e.kinds = declared, subjects
+		e.summaryOf = declared
 	}
 }
 

@@ -36,7 +36,7 @@ func (r *Router) Shown(who access.Principal, v model.Value) model.Value {
 	return mapRefs(v, func(to model.Address) (model.Address, bool) { return to, r.mayName(who, to) })
 }
 
-// ShownAt is Shown for the value of a setting or a variable. It also masks the record of an alert, and
+// ShownAt is Shown for the value of a setting or a variable. It also masks the records of alerts and incidents, and
 // what looks like a secret in a setting.
 func (r *Router) ShownAt(who access.Principal, at model.Address, v model.Value) model.Value {
 	if subjects.MayBeRecord(at, v) {

@@ -193,7 +193,7 @@ func (x *Index) readIncident(c *tree.Context) access.Subject {
 		}
 	}
 	s := about.Subject(kind, root)
-	record := c.SettingNamed("record").Text() // quotation marks in its texts are escaped
+	record := c.SettingNamed(settingRecord).Text() // quotation marks in its texts are escaped
 	s.FromDesk = kind == access.KindIncidentEntry && strings.Contains(record, `"kind":"note"`) && strings.Contains(record, `,"source":"`)
 	return *s
 }

@@ -33,6 +33,7 @@ type Index struct {
 	mounts  map[model.Path]mount // by the path of the mount's context, at every tier
 	points  map[model.Path]int   // how many of this node's mounts are at each path
 
+	devices    map[model.Path]string                // their kinds
 	partless   map[model.Path]bool                  // devices that have no summaries, although others of their kind do
 	addressed  map[model.Path]bool                  // the strays in the tree
 	joined     map[model.Path][]model.ContextID     // for mounted devices, the earlier ones that they continue
@@ -41,8 +42,9 @@ type Index struct {
 }
 
 var (
-	_ access.Subjects = (*Index)(nil)
-	_ tree.Observer   = (*Index)(nil)
+	_ access.Subjects    = (*Index)(nil)
+	_ access.DeviceIndex = (*Index)(nil)
+	_ tree.Observer      = (*Index)(nil)
 )
 
 // entry is the subject of one context, with the node that owns it.
@@ -74,7 +76,7 @@ func New(kinds Kinds) *Index {
 		kinds:   kinds,
 		entries: map[model.Path]*entry{}, mounts: map[model.Path]mount{}, points: map[model.Path]int{}, deviceDown: map[model.Path]*entry{},
 		central: map[model.Path]map[model.Path]*entry{}, partless: map[model.Path]bool{}, addressed: map[model.Path]bool{},
-		joined: map[model.Path][]model.ContextID{},
+		joined: map[model.Path][]model.ContextID{}, devices: map[model.Path]string{},
 	}
 }
 
@@ -120,6 +122,19 @@ func (x *Index) LacksParts(path model.Path) bool {
 	return x.partless[path]
 }
 
+// DeviceAt returns the device that a path is or lies below. Its kind is empty if there is none.
+func (x *Index) DeviceAt(path model.Path) (device model.Path, kind string) {
+	if x == nil {
+		return model.Root, ""
+	}
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	for !path.IsRoot() && x.devices[path] == "" {
+		path = path.Parent()
+	}
+	return path, x.devices[path]
+}
+
 // Windows returns the paths of all maintenance windows, in no order.
 func (x *Index) Windows() (paths []model.Path) {
 	if x == nil {
@@ -157,6 +172,9 @@ func (x *Index) Put(c tree.Context) {
 	}
 	if declared.Traits.OptionalParts {
 		x.partless[c.Path] = !declared.HasSummaries(c.Schema)
+	}
+	if declared.Traits.Status == model.ByDeviceState {
+		x.devices[c.Path] = c.Schema.Kind
 	}
 	x.noteJoins(&c)
 	if !access.HasSubject(c.Schema.Kind) {
@@ -214,6 +232,7 @@ func (x *Index) remove(path model.Path) {
 	delete(x.mounts, path)
 	delete(x.entries, path)
 	delete(x.deviceDown, path)
+	delete(x.devices, path)
 	delete(x.partless, path)
 	delete(x.addressed, path)
 	delete(x.joined, path)

@@ -15,15 +15,22 @@ const SettingState = "state"
 
 var everything = access.EverythingBelow(model.Root)
 
-// MayBeRecord is a cheap test that is true for the record of every alert.
+// MayBeRecord is a cheap test that is true for every value that Sight.Setting can change.
 func MayBeRecord(at model.Address, v model.Value) bool {
+	return mayBeOfAlert(at, v) || mayBeOfIncident(at, v)
+}
+
+func mayBeOfAlert(at model.Address, v model.Value) bool {
 	return at.Name == SettingState && v.Type() == model.TypeString && strings.HasPrefix(v.Text(), `{"id":`)
 }
 
-// Setting returns the value of a setting as the reader may see it. Only the record of an alert differs:
-// it lacks what it says about hidden contexts. One that needs no change keeps its bytes.
+// Setting returns the value of a setting as the reader may see it. Only the records of alerts and incidents
+// differ: they lack what they say about hidden contexts. One that needs no change keeps its bytes.
 func (s Sight) Setting(all access.Subjects, at model.Address, v model.Value) model.Value {
-	if !MayBeRecord(at, v) || s.Sees(everything) {
+	if mayBeOfIncident(at, v) {
+		return model.String(s.incidentRecord(at.Path, all.Of(at.Path), v.Text()))
+	}
+	if !mayBeOfAlert(at, v) || s.Sees(everything) {
 		return v
 	}
 
@@ -115,8 +122,7 @@ func (m *masking) maskSites() {
 	if len(subject.Sites) < 2 || !m.record.get("covers", &sites) {
 		return
 	}
-	known := slices.DeleteFunc(slices.Clone(sites), func(site string) bool { return !m.knowsSite(m.alert, below(subject.Root, site)) })
-	if len(known) < len(sites) {
+	if known := m.knownSites(m.alert, sites); len(known) < len(sites) {
 		m.record.set("covers", known)
 	}
 }

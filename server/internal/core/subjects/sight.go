@@ -2,6 +2,7 @@ package subjects
 
 import (
 	"slices"
+	"strings"
 
 	"banyan/access"
 	"banyan/devices"
@@ -19,11 +20,13 @@ type Walker interface {
 type Sight struct {
 	Tree Walker
 	Sees func(access.Entity) bool
+	// IsExport means that the reader is another node, which may know more than this one.
+	IsExport bool
 }
 
 // SightOf returns the sight of a principal.
 func SightOf(t Walker, d *access.Decider, who access.Principal) Sight {
-	return Sight{t, func(e access.Entity) bool {
+	return Sight{Tree: t, Sees: func(e access.Entity) bool {
 		return d.Decide(access.Question{Principal: who, Entity: e, Need: model.RightView}).Allowed
 	}}
 }
@@ -41,6 +44,36 @@ func (s Sight) knowsSite(alert access.Entity, site model.Path) bool {
 	subject.Sites = []model.Path{site}
 	alert.Subject = &subject
 	return s.Sees(alert)
+}
+
+// knownSites filters the mount points of an alert link-down, which are paths of its owner.
+func (s Sight) knownSites(alert access.Entity, sites []string) []string {
+	return slices.DeleteFunc(slices.Clone(sites), func(site string) bool { return !s.knowsSite(alert, below(alert.Subject.Root, site)) })
+}
+
+// MaskEvent leaves the hidden mount points out of a visible transition of link-down, whose definition
+// is at path. It gives the event other fields, and does not change those that it had.
+func (s Sight) MaskEvent(x *Index, path model.Path, e *model.KeptEvent) {
+	at := severalSitesIn(e)
+	if at < 0 {
+		return
+	}
+	if alert := x.AlertOf(path, e); len(alert.Subject.Sites) > 0 {
+		known := s.knownSites(alert, strings.Split(e.Fields[at].Value.Text(), ","))
+		e.Fields = slices.Clone(e.Fields)
+		e.Fields[at].Value = model.String(strings.Join(known, ","))
+	}
+}
+
+// MayBeMasked is a cheap test that is true for every event that MaskEvent can change.
+func MayBeMasked(e *model.KeptEvent) bool { return severalSitesIn(e) >= 0 }
+
+// severalSitesIn returns the index of a transition's FieldSites if that lists several, or else -1.
+func severalSitesIn(e *model.KeptEvent) int {
+	if !strings.HasPrefix(e.Name, EventPrefix) {
+		return -1
+	}
+	return slices.IndexFunc(e.Fields, func(f model.Argument) bool { return f.Name == FieldSites && strings.Contains(f.Value.Text(), ",") })
 }
 
 // knowsCause reports whether the reader may know the device or site whose outage explains an alert.

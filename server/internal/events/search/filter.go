@@ -65,8 +65,17 @@ var _ EventSight = (*Filter)(nil)
 // Knows reports whether the caller may see an event.
 func (f *Filter) Knows(e *model.KeptEvent) bool { return f.PathOf(e) != "" }
 
-// Wanted reports whether an event matches and is visible.
-func (f *Filter) Wanted(e *model.KeptEvent) bool { return f.Names(e) && f.PathOf(e) != "" }
+// Wanted reports whether an event matches and is visible. It then masks the event for the caller.
+func (f *Filter) Wanted(e *model.KeptEvent) bool {
+	if !f.Names(e) || f.PathOf(e) == "" {
+		return false
+	}
+	if subjects.MayBeMasked(e) {
+		path, _ := model.ParsePath(f.PathOf(e)) // the root for GoneContext
+		subjects.SightOf(f.Node.Tree, f.Node.Router.Decider(), f.Who).MaskEvent(f.Node.Subjects, path, e)
+	}
+	return true
+}
 
 // Names reports whether an event has the requested source and name.
 func (f *Filter) Names(e *model.KeptEvent) bool {

@@ -48,12 +48,9 @@ func (l *Links) Exported(at *tree.Context) (*subscription.View, *access.Selectio
 	// Its last line makes a consumer replace the settings that it got before secrets were masked.
 	key := l.Config.Sealer.Name(root.String() + "\n" + selected.Key() + "\nmasked secrets")
 	view := subscription.NewView(l.Tree, root, subscription.KeyedExport(selected, key))
-	view.Mask = router.Masked
-	if !selected.Shows(access.EverythingBelow(model.Root)) {
-		sight := subjects.Sight{Tree: l.Tree, Sees: selected.Shows}
-		view.Mask = func(c *tree.Context, name string, v model.Value) model.Value {
-			return sight.Setting(l.Config.Subjects, model.Address{Path: c.Path, Name: name}, router.Masked(c, name, v))
-		}
+	sight := subjects.Sight{Tree: l.Tree, Sees: selected.Shows, IsExport: true}
+	view.Mask = func(c *tree.Context, name string, v model.Value) model.Value {
+		return sight.Setting(l.Config.Subjects, model.Address{Path: c.Path, Name: name}, router.Masked(c, name, v))
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -260,6 +260,9 @@ func (t *eventFilter) allows(e *model.KeptEvent) bool {
 	if e.Name == eventrecorder.EventState && !t.allowsState(c) {
 		return false
 	}
+	if subjects.MayBeMasked(e) {
+		subjects.Sight{Sees: t.export.selected.Shows}.MaskEvent(t.exports.replication.Config.Subjects, c.Path, e)
+	}
 	for i := range e.Fields {
 		e.Fields[i].Value = t.export.view.Relative(e.Fields[i].Value)
 	}

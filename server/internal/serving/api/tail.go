@@ -85,7 +85,7 @@ func (a *API) readAfter(ctx context.Context, f *search.Filter, log *eventrecorde
 			held = e.Key
 			return false
 		}
-		return path != ""
+		return f.Wanted(e)
 	}
 	page, err = a.tailPage(ctx, f, log, q, behind)
 	if err == nil && held > 0 {

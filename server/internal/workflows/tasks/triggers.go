@@ -17,6 +17,7 @@ import (
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/events/eventrecorder"
 	"banyan/store"
 	"banyan/store/eventlog"
@@ -168,8 +169,8 @@ func (t *task) triggerByEvents(ctx context.Context, d *definition, when *conditi
 	return page.Reached, nil
 }
 
-// visiblePath returns the path at which a principal may see an event. As in the event log, only
-// administrators may see an event whose context is gone.
+// visiblePath returns the path at which a principal may see an event, and masks the event for them.
+// As in the event log, only administrators may see an event whose context is gone.
 func (s *Service) visiblePath(who access.Principal, e *model.KeptEvent) (path string, visible bool) {
 	paths := s.cfg.Tree.ByID(e.Context)
 	for _, at := range paths {
@@ -178,6 +179,7 @@ func (s *Service) visiblePath(who access.Principal, e *model.KeptEvent) (path st
 			continue
 		}
 		if s.cfg.Router.Decide(who, s.cfg.Subjects.OfEvent(at, c.Schema.Kind, e), model.RightView, false).Allowed {
+			subjects.SightOf(s.cfg.Tree, s.cfg.Router.Decider(), who).MaskEvent(s.cfg.Subjects, at, e)
 			return at.String(), true
 		}
 	}

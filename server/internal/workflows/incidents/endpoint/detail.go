@@ -79,7 +79,7 @@ func (v *view) detail(head *index.Stored) (answer *apiv1.GetIncidentResponse, li
 
 		for _, e := range in.Entries {
 			if hasLine(e) && v.sees(in, e) {
-				lines = append(lines, lineOf(in, e))
+				lines = append(lines, v.lineOf(in, e))
 			}
 		}
 	}
@@ -116,7 +116,7 @@ func (v *view) gapsOf(in *index.Stored) (warnings []string) {
 func (v *view) pendingLines(in *index.Stored) (lines []line) {
 	for _, w := range v.Outbox.waitingFor(in) {
 		if v.sees(in, &w.Entry) {
-			l := lineOf(in, &w.Entry)
+			l := v.lineOf(in, &w.Entry)
 			l.shown.Pending, l.shown.Undelivered = w.Problem == "", w.Problem
 			lines = append(lines, l)
 		}
@@ -124,8 +124,9 @@ func (v *view) pendingLines(in *index.Stored) (lines []line) {
 	return lines
 }
 
-func lineOf(in *index.Stored, stored *timeline.Entry) line {
+func (v *view) lineOf(in *index.Stored, stored *timeline.Entry) line {
 	e := *stored
+	e.Ticket = v.ticket(in, e.Ticket)
 	if e.Kind == timeline.KindCommand || e.Kind == timeline.KindOutcome {
 		e.Value = commandHere(in.Root, e.Value)
 	}

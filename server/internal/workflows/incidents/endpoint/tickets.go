@@ -8,6 +8,8 @@ import (
 
 	"banyan/access"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/core/subjects"
+	"banyan/server/internal/workflows/incidents/index"
 	"banyan/server/internal/workflows/incidents/ticket"
 	"banyan/server/internal/workflows/incidents/timeline"
 )
@@ -75,6 +77,19 @@ func entryOf(news *ticket.News) timeline.Entry {
 		e.Kind = timeline.KindNote
 	}
 	return e
+}
+
+// ticket returns a ticket of an incident without the name of a desk that the user may not see.
+func (v *view) ticket(in *index.Stored, t *timeline.Ticket) *timeline.Ticket {
+	if t == nil {
+		return nil
+	}
+	shown := *t
+	shown.Holder = subjects.SightOf(v.Tree, v.authorizer, v.who).Holder(in.Context.Path, t.Holder)
+	if shown.Holder != t.Holder {
+		shown.Desk = subjects.HiddenDesk
+	}
+	return &shown
 }
 
 func ticketMessage(t *timeline.Ticket) *apiv1.IncidentTicket {

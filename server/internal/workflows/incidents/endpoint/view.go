@@ -158,7 +158,7 @@ func (v *view) live(m member) *alerts.Alert {
 // summary returns an incident as the user may see it.
 func (v *view) summary(in *index.Stored) *apiv1.Incident {
 	m := &apiv1.Incident{
-		Id: in.ID, Title: in.Title, State: in.State, Severity: in.Severity.String(), Owner: in.Owner, Ticket: ticketMessage(in.Ticket),
+		Id: in.ID, Title: in.Title, State: in.State, Severity: in.Severity.String(), Owner: in.Owner, Ticket: ticketMessage(v.ticket(in, in.Ticket)),
 		Node: v.Name, NodeId: v.ID.String(), Via: in.Context.Route.Names(), Path: in.Context.Path.String(),
 		OpenedAt: in.OpenedAt.String(), OpenedBy: in.OpenedBy, Updated: in.Updated.String(), Reopened: in.Round,
 		AcknowledgedAt: in.AcknowledgedAt.String(), MitigatedAt: in.MitigatedAt.String(), ResolvedAt: in.ResolvedAt.String(),

@@ -106,7 +106,7 @@ func (in *Incident) admit(e *Entry) error {
 	case e.Round > in.Round+maxRoundsAhead:
 		return model.Errorf(model.KindInvalid, "the incident was not reopened %d times", e.Round)
 	case e.Kind == KindTicket && in.Ticket != nil && in.Ticket.Holder != e.Ticket.Holder:
-		return model.Errorf(model.KindConflict, "the desk %s at %s has this incident's ticket", in.Ticket.Desk, in.Ticket.Node)
+		return model.Errorf(model.KindConflict, "another desk at %s has this incident's ticket", in.Ticket.Node)
 	case e.Kind == KindDone, e.Kind == KindUndone:
 		_, err := in.Step(e.Value)
 		return err
