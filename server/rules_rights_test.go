@@ -17,7 +17,7 @@ func TestRulesNeedSightOfAllEvents(t *testing.T) {
 	n.ok(n.token, "create /rules/old rule", "when=false")
 
 	for line, argument := range map[string]string{
-		"create /rules/a rule": "when=true", "create /rules/b processor": "when=true", "set /rules/old:when": "true",
+		"create /rules/a rule": "when=true", "set /rules/old:when": "true",
 		"call /rules:test": "when=true", "call /rules:test_processor": "when=true",
 	} {
 		if _, refusal := n.command(eva, line, argument); !strings.Contains(refusal, "needs view on /**") {

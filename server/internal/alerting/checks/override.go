@@ -16,6 +16,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/checks/rule"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/runas"
 	"banyan/server/internal/core/tags"
 	"banyan/tree"
 )
@@ -36,8 +37,21 @@ type override struct {
 	target   model.Path
 	tags     tags.Selector
 	tagsText string // its terms in order, so that equal selections have equal texts
+	rights   runas.Saved
 
 	name, alias, neighbour patterns
+}
+
+// reaches reports whether a device or a row is within the override's target and its saved rights.
+func (o *override) reaches(in controller.View, path model.Path) bool {
+	if !o.target.Contains(path) || o.rights == (runas.Saved{}) {
+		return o.target.Contains(path)
+	}
+	row := access.Entity{Path: path}
+	if c, there := in.Lookup(path); there {
+		row.Kind = c.Schema.Kind
+	}
+	return o.rights.Allows(row)
 }
 
 // conditions counts what narrows the override besides its target.
@@ -130,12 +144,25 @@ func sortedTerms(selector model.Value) string {
 // overrides is the controller of overrides.
 type overrides struct {
 	controller.Passive
+	runas.SavesRights
 	*Service
 }
 
-// Check refuses an override that could not take effect. Its target need not exist, because a row
+// Check validates a change, and saves the caller's rights for the devices and rows that appear later.
+func (s overrides) Check(ctx context.Context, p *controller.Proposal) error {
+	if err := s.validate(p); err != nil {
+		return err
+	}
+	before, err := runas.ReadSaved(ctx, s.cfg.Store, p.Path)
+	if err != nil {
+		return err
+	}
+	return runas.ReplaceRights(p, before)
+}
+
+// validate refuses an override that could not take effect. Its target need not exist, because a row
 // appears only with a poll.
-func (s overrides) Check(_ context.Context, p *controller.Proposal) error {
+func (s overrides) validate(p *controller.Proposal) error {
 	if p.At != nil {
 		if target, err := targetOf(p.Path, p.At.SettingNamed(settingTarget)); err == nil {
 			if err := mayBelow(p.Tree, p.Rights, p.By, target, model.RightConfigure); err != nil {

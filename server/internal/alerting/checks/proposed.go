@@ -88,7 +88,7 @@ func (p *Proposed) Rule(row *tree.Context, stored *rule.Rule) *rule.Rule {
 
 	var applied []*rule.Override
 	for _, o := range p.byCheck[stored.Name] {
-		selected := o.target.Contains(row.Path) && (o.tagsText == "" || o.tags.Matches(tagsOf()))
+		selected := o.reaches(s.cfg.Tree, row.Path) && (o.tagsText == "" || o.tags.Matches(tagsOf()))
 		if selected && o.usesPatterns() {
 			selected = row.Path != stored.Device && o.matchesAttributes(s.peekAttributes(stored.Device, row))
 		}

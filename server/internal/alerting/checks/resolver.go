@@ -2,6 +2,7 @@ package checks
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"slices"
 	"sync"
@@ -13,6 +14,7 @@ import (
 	"banyan/server/internal/alerting/checks/rule"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/core/runas"
 	"banyan/server/internal/core/tags"
 	"banyan/tree"
 )
@@ -119,6 +121,9 @@ func (s *Service) apply(c *tree.Context) {
 		}
 	case c.Schema.Kind == KindOverride:
 		o, err := parseOverride(c.Path, c.SettingNamed)
+		if err == nil {
+			o.rights, err = runas.ReadSaved(context.Background(), s.cfg.Store, c.Path) // now, so that it never applies without them
+		}
 		s.setOverride(c.Path, o)
 		if err != nil {
 			s.cfg.Log.Error("an override cannot be used", "path", c.Path, "error", err)

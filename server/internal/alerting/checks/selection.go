@@ -154,7 +154,7 @@ func (s *Service) refreshAttributes() {
 
 // selects reports whether an override applies to a device or a row. The caller holds the lock.
 func (s *Service) selects(o *override, d *device, path model.Path, tagsOf func() model.Tags) bool {
-	if !o.target.Contains(path) || o.tagsText != "" && !o.tags.Matches(tagsOf()) {
+	if !o.reaches(s.cfg.Tree, path) || o.tagsText != "" && !o.tags.Matches(tagsOf()) {
 		return false
 	}
 	return !o.usesPatterns() || path != d.path && o.matchesAttributes(s.attributesOf(d, path))

@@ -77,15 +77,24 @@ func SaveRights(ctx context.Context, s *store.Store, p *controller.Proposal, set
 		return err
 	}
 
-	if !p.Rights.Covers(p.By, model.Everything, model.RightConfigure) {
+	if isConfined(p) {
 		if err := checkConfined(p, before, setting); err != nil {
 			return err
 		}
-		if p.Op != controller.OpRemove {
-			record, err := p.Rights.Snapshot(p.By).Encode()
-			p.Also = append(p.Also, store.PutRecord{Space: savedSpace, Key: p.Path.String(), Value: record})
-			return err
-		}
+	}
+	return ReplaceRights(p, before)
+}
+
+func isConfined(p *controller.Proposal) bool {
+	return !p.Rights.Covers(p.By, model.Everything, model.RightConfigure)
+}
+
+// ReplaceRights is SaveRights for a controller that has checked what the change affects now.
+func ReplaceRights(p *controller.Proposal, before Saved) error {
+	if p.Op != controller.OpRemove && isConfined(p) {
+		record, err := p.Rights.Snapshot(p.By).Encode()
+		p.Also = append(p.Also, store.PutRecord{Space: savedSpace, Key: p.Path.String(), Value: record})
+		return err
 	}
 	if before.rights != nil {
 		p.Also = append(p.Also, store.DeleteRecord{Space: savedSpace, Key: p.Path.String()})

@@ -1,7 +1,6 @@
 package correlation
 
 import (
-	"cmp"
 	"context"
 	"strings"
 
@@ -94,12 +93,16 @@ func processorOf(in controller.View, setting func(string) model.Value) (p proces
 // processorControl is the controller of processors.
 type processorControl struct{ controller.Passive }
 
-// Check refuses an invalid processor.
+// Check refuses an invalid processor. A processor can change or drop the events of any context, so
+// even switching or removing one needs the right to configure all of them.
 func (processorControl) Check(_ context.Context, p *controller.Proposal) error {
+	if !p.Rights.Covers(p.By, model.Everything, model.RightConfigure) {
+		return &model.Error{Kind: model.KindDenied, Detail: "a processor can change all events of this node, so it needs configure on /**"}
+	}
 	if p.Op == controller.OpRemove {
 		return nil
 	}
-	if err := cmp.Or(checkBelowRules(p), checkSeesAllEvents(p)); err != nil {
+	if err := checkBelowRules(p); err != nil {
 		return err
 	}
 	return checkProcessor(p.Tree, p.After)

@@ -178,7 +178,7 @@ func checkBelowRules(p *controller.Proposal) error {
 	return nil
 }
 
-// checkSeesAllEvents refuses the settings of a rule or processor from a user who does not see all
+// checkSeesAllEvents refuses the settings of a rule from a user who does not see all
 // events. Switching it on or off reveals nothing, and is allowed.
 func checkSeesAllEvents(p *controller.Proposal) error {
 	if !slices.ContainsFunc(p.Settings, func(s model.Argument) bool {
