@@ -99,7 +99,7 @@ func TestConnectionsAreCounted(t *testing.T) {
 			t.Fatal(status, said)
 		}
 	}
-	if f := worst(t, n.system.CeilingsFound(), "limits"); f.State != doctor.Failed || !strings.Contains(f.Detail, "10 connections") {
+	if f := worst(t, n.system.CeilingsFound(n.admin()), "limits"); f.State != doctor.Failed || !strings.Contains(f.Detail, "10 connections") {
 		t.Errorf("%+v", f)
 	}
 	if status, said := ask(n.client); status != http.StatusTooManyRequests || !strings.Contains(said, "10 connections are open") || n.listeners[config.DoorAPI].Stats().Full == 0 {

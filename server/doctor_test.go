@@ -77,7 +77,7 @@ func TestDoctor(t *testing.T) {
 }
 
 // TestDoctorNamesNothingHidden checks that a user who may run the doctor but not see the devices
-// learns how many are failing, but not which.
+// learns neither their names nor their number.
 func TestDoctorNamesNothingHidden(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -90,7 +90,7 @@ func TestDoctorNamesNothingHidden(t *testing.T) {
 		if strings.Contains(f.Detail+f.Remedy, "canary") {
 			t.Errorf("%+v", f)
 		}
-		if f.Check == "devices" && !strings.HasPrefix(f.Detail, "1 of them") {
+		if f.Check == "devices" && f.Detail != "0 of 0 are ok, of those that you may see" {
 			t.Errorf("%+v", f)
 		}
 	}

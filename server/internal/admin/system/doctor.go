@@ -51,7 +51,7 @@ func (n *System) doctor(ctx context.Context, by access.Principal, _ controller.A
 	}, nil
 }
 
-// Examine runs all checks. It names only the links and devices that the caller may see.
+// Examine runs all checks. It names and counts only the links and devices that the caller may see.
 func (n *System) Examine(ctx context.Context, by access.Principal) []doctor.Finding {
 	if stalled, ok := errors.AsType[*model.Error](n.Disk.Stalled()); ok { // the other checks could hang too
 		return []doctor.Finding{doctor.Found("disk", doctor.Failed, stalled.Remedy, "%s", stalled.Detail)}
@@ -75,7 +75,7 @@ func (n *System) Examine(ctx context.Context, by access.Principal) []doctor.Find
 	found = append(found, stored...)
 	found = append(found, doctor.OpenFiles())
 	found = append(found, n.Memory.findings()...)
-	found = append(found, n.CeilingsFound()...)
+	found = append(found, n.CeilingsFound(by)...)
 	if len(controller.OwnWhere(n.Tree, func(c *tree.Context) bool { return c.Schema.Kind == "ping" })) > 0 {
 		found = append(found, doctor.Ping())
 	}

@@ -17,7 +17,6 @@ import (
 	"banyan/server/internal/federation/links"
 	"banyan/server/internal/federation/offsite"
 	"banyan/store"
-	"banyan/tree"
 )
 
 // checkBackups checks the backups and the recovery key that encrypts them, from the variables of
@@ -53,17 +52,21 @@ func (n *System) checkBackups(now time.Time) []doctor.Finding {
 	return []doctor.Finding{doctor.Good("backup", "the newest one was made at %s", made)}
 }
 
-// withheld reports whether a context is outside the exports of the peer that asks. Unlike what is
-// hidden from a local administrator, it is not even counted.
-func (n *System) withheld(by access.Principal, c *tree.Context) bool {
-	return by.Link != "" && !n.Router.Sees(by, c)
+// scopeOfCount returns what follows a count of links or devices, so that a part is not taken for the whole.
+func (n *System) scopeOfCount(by access.Principal) string {
+	if n.seesTotals(by) {
+		return ""
+	}
+	return ", of those that you may see"
 }
 
-// SentFound reports the consumers that should store this node's newest backup and do not.
+// SentFound reports the consumers that should store this node's newest backup and do not. A local
+// administrator is responsible for the backup, and so learns of a hidden one too, without its name.
 func (n *System) SentFound(by access.Principal) []doctor.Finding {
 	var found []doctor.Finding
 	for _, c := range controller.DirectlyBelow(n.Tree, controller.LinksPath) {
-		if c.Schema.Kind != controller.KindLink || !c.SettingNamed(offsite.SettingBackupUp).Bool() || n.withheld(by, &c) {
+		withheld := by.Link != "" && !n.Router.Sees(by, &c)
+		if c.Schema.Kind != controller.KindLink || !c.SettingNamed(offsite.SettingBackupUp).Bool() || withheld {
 			continue
 		}
 		problem := n.Variable(c.Path, offsite.VariableSentProblem).Text()
@@ -127,13 +130,10 @@ func (n *System) checkLinks(by access.Principal) []doctor.Finding {
 	var found []doctor.Finding
 	up, all, waiting := 0, 0, 0
 	for _, c := range controller.DirectlyBelow(n.Tree, controller.LinksPath) {
-		if c.Schema.Kind != controller.KindLink || n.withheld(by, &c) {
+		if c.Schema.Kind != controller.KindLink || !n.Router.Sees(by, &c) {
 			continue
 		}
 		name := c.Path.Base()
-		if !n.Router.Sees(by, &c) {
-			name = "one that you may not see"
-		}
 		state := n.Variable(c.Path, links.VariableState).Text()
 		switch state {
 		case string(peering.StateUp):
@@ -154,9 +154,6 @@ func (n *System) checkLinks(by access.Principal) []doctor.Finding {
 				severity = doctor.Failed
 			}
 			detail := n.Variable(c.Path, controller.VariableDetail).Text()
-			if !n.Router.Sees(by, &c) {
-				detail = ""
-			}
 			found = append(found, doctor.Found("links", severity, "run `banyan links` on both nodes", "%s is %s since %s", name, state,
 				strings.TrimSuffix(fmt.Sprint(n.Variable(c.Path, links.VariableSince).Time(), ": ", detail), ": ")))
 		}
@@ -165,7 +162,7 @@ func (n *System) checkLinks(by access.Principal) []doctor.Finding {
 		found = append(found, doctor.Found("probes", doctor.Warning, "approve or reject them with `banyan probes`", "%d waiting for approval", waiting))
 	}
 	if all == up {
-		found = append(found, doctor.Good("links", "%d of %d are up", up, all))
+		found = append(found, doctor.Good("links", "%d of %d are up%s", up, all, n.scopeOfCount(by)))
 	}
 	return found
 }
@@ -177,7 +174,7 @@ func (n *System) checkDevices(by access.Principal) []doctor.Finding {
 	contexts, _ := n.Tree.Snapshot(controller.DevicesPath) // a copy, because the tree must not be read during a walk
 	for i := range contexts {
 		c := &contexts[i]
-		if !controller.Own(c) || c.Schema.SettingIndex(devices.SettingEnabled) < 0 || n.withheld(by, c) {
+		if !controller.Own(c) || c.Schema.SettingIndex(devices.SettingEnabled) < 0 || !n.Router.Sees(by, c) {
 			continue
 		}
 		reading, _ := n.Tree.Read(model.Address{Path: c.Path, Name: "state"})
@@ -186,7 +183,7 @@ func (n *System) checkDevices(by access.Principal) []doctor.Finding {
 			state = devices.StateStarting
 		}
 		counts[state]++
-		if len(named[state]) < maxNamed && n.Router.Sees(by, c) {
+		if len(named[state]) < maxNamed {
 			named[state] = append(named[state], c.Path.String())
 		}
 	}
@@ -201,12 +198,12 @@ func (n *System) checkDevices(by access.Principal) []doctor.Finding {
 		}
 		names := strings.Join(named[state], ", ")
 		if count > len(named[state]) {
-			names = strings.TrimPrefix(names+" ...", " ")
+			names += " ..."
 		}
 		found = append(found, doctor.Found("devices", doctor.Warning, "check last_error of each", "%d of them: %s (%s)", count, state, names))
 	}
 	if len(found) == 0 {
-		found = append(found, doctor.Good("devices", "%d of %d are ok", counts["ok"], all))
+		found = append(found, doctor.Good("devices", "%d of %d are ok%s", counts["ok"], all, n.scopeOfCount(by)))
 	}
 	return found
 }

@@ -237,7 +237,11 @@ func (h *History) jobChecks(by access.Principal) (found []doctor.Finding) {
 		}
 	}
 	if n := h.recent.LeftOut(); n > 0 {
-		warn(fmt.Sprintf("%d mounted contexts have no recent history here: while their owner is down, their charts show only the last value", n),
+		count := "some"
+		if h.cfg.Router.Decider().Covers(by, model.Everything, model.RightView) {
+			count = fmt.Sprint(n)
+		}
+		warn(count+" mounted contexts have no recent history here: while their owner is down, their charts show only the last value",
 			"raise recent_bytes of /history/storage, or add a history-copy")
 	}
 	return found

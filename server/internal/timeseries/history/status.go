@@ -128,13 +128,9 @@ func (h *History) limits() (found []doctor.Finding) {
 	if status.WriteErr != nil {
 		found = append(found, warning("free disk space; if history.db is damaged, stop the node and move history.db* away", "history cannot be written: %v", status.WriteErr))
 	}
-	if status.Full {
-		others := "others"
-		if status.LeftOut > 0 {
-			others = fmt.Sprint(status.LeftOut, " others")
-		}
+	if status.Full { // the number of the others is a total, which only the metric series_left_out gives
 		found = append(found, warning("raise max_series of /history/storage, or add a history-policy with record=false",
-			"%d variables are recorded, which is the limit: %s are not", status.Series, others))
+			"%d variables are recorded, which is the limit: others are not", status.Series))
 	}
 	if status.Gaps > 0 && time.Since(status.LastGap) < time.Hour {
 		found = append(found, warning("add a history-policy with an interval for fast variables, or raise max_rate of /history/storage",
