@@ -188,6 +188,35 @@ func TestLockoutOutlastsARestart(t *testing.T) {
 	n.expectLogin(http.StatusOK, "")
 }
 
+func TestLockoutOfADeviceLoginOutlastsARestart(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	n := startSignInNode(t, nil)
+	n.ok(n.token, "create /devices/broker mqtt-broker", "listen=127.0.0.1:0")
+	n.ok(n.token, "call /users/admin:create_login", "broker=/devices/broker", "name=plug", "password=right")
+	broker, _ := n.Tree().Lookup(model.MustPath("/devices/broker"))
+	try := func(password, address string, want bool) {
+		t.Helper()
+		if _, err := n.auth.Tokens.LoginCaller(t.Context(), broker.ID, "plug", password, address+":1883"); (err == nil) != want {
+			t.Errorf("%s from %s: %v", password, address, err)
+		}
+	}
+
+	for range auth.MostTries {
+		try("wrong", "192.0.2.1", false)
+	}
+	n.restart()
+	try("right", "192.0.2.1", false)
+	try("right", "192.0.2.2", true)
+
+	for i := range 100 {
+		try("wrong", fmt.Sprint("198.51.100.", i), false)
+	}
+	n.restart()
+	try("right", "192.0.2.3", false)
+	try("right", "192.0.2.2", true)
+}
+
 func TestSSOTokensPauseWithoutASignIn(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

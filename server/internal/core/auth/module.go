@@ -24,7 +24,7 @@ type Auth struct {
 	// Displays returns the caller for a display's credential. It is set before the node serves.
 	Displays func(hash TokenHash, address string) (Caller, bool)
 
-	storedLockout []byte // the counts that were last stored
+	storedLockouts map[string][]byte // the counts that were last stored, by their record's key
 }
 
 // Config holds the dependencies of Auth.
