@@ -27,6 +27,8 @@ type Config struct {
 	Areas   Areas              // protected regardless of rules; an empty area means the default
 
 	Unlisted *Policy // if set, it restricts the users of other nodes who are not in Foreign
+	// FromLink has the local users whose password, rules or roles were set over a link.
+	FromLink map[string]bool
 
 	Authors  map[AuthorKey]*Restriction // for stored principals; an unlisted one has no rights
 	Subjects Subjects                   // nil if only paths decide
@@ -64,6 +66,7 @@ type Decider struct {
 	people                map[string]*Policy
 	foreign               map[Person]*Policy
 	unlisted              *Policy
+	fromLink              map[string]bool
 	grants                map[string]*Grant
 	authors               map[AuthorKey]*Restriction
 	links, users, ownNode area
@@ -80,7 +83,7 @@ func New(cfg Config) (*Decider, error) {
 	return &Decider{
 		node: cfg.Node, people: maps.Clone(cfg.People), foreign: maps.Clone(cfg.Foreign), grants: maps.Clone(cfg.Grants),
 		links: areas.Links.compile(), users: areas.People.compile(), ownNode: areas.Node.compile(), authors: maps.Clone(cfg.Authors),
-		subjects: cfg.Subjects, unlisted: cfg.Unlisted,
+		subjects: cfg.Subjects, unlisted: cfg.Unlisted, fromLink: maps.Clone(cfg.FromLink),
 	}, nil
 }
 
@@ -198,12 +201,26 @@ func (d *Decider) decideLocal(q *Question, out *Decision) {
 		out.Scope = q.Principal.Scope.Name
 	}
 	out.Visible = out.Has >= model.RightView
+	usesLocalOnly := q.Entity.Local && q.Need > model.RightView && out.Has >= q.Need
+	if usesLocalOnly && d.IsFromLink(q.Principal) && !d.users.contains(q.Entity.Path, q.Entity.Kind) { // their controller decides
+		out.Cause = CauseFromLink
+	}
 	if q.Need != model.RightConfigure {
 		return
 	}
 	if d.links.contains(q.Entity.Path, q.Entity.Kind) || d.users.contains(q.Entity.Path, q.Entity.Kind) {
 		out.Need = model.RightAdminister
 	}
+}
+
+// IsFromLink reports whether a principal is kept from what is local-only: it came over a link, or is a
+// local user in Config.FromLink. No link can give administer on everything, so that right lifts it.
+func (d *Decider) IsFromLink(who Principal) bool {
+	name := who.Chain.Person.Name
+	if who.Link != "" || !d.fromLink[name] {
+		return who.Link != ""
+	}
+	return d.people[name] == nil || d.people[name].guaranteed(model.Everything) < model.RightAdminister
 }
 
 // decideLink decides a request that arrived over a link, using the peer's grant. For operate and

@@ -20,7 +20,11 @@ const (
 	CauseUndeclared              // the schema declares no right for it
 	CauseSupport                 // a remote support function whose requirements are not met
 	CauseChannel                 // a change of a channel's destination whose requirements are not met
+	CauseFromLink                // the entity is local-only, and the user's access was set over a link
 )
+
+// SettingFromLink is the setting of users and roles that Config.FromLink is made from.
+const SettingFromLink = "from_link"
 
 // Decision is the answer to a Question, with the reasons for it.
 type Decision struct {
@@ -68,6 +72,8 @@ func (d Decision) reason() string {
 		return fmt.Sprintf(": %s names no person, and acting is granted to people", d.Neighbour)
 	case CauseLocal:
 		return fmt.Sprintf(": this can be done at %s itself only, not over a link", d.Node)
+	case CauseFromLink:
+		return fmt.Sprintf(": this cannot be done over a link, and the password, rules or roles of %s were set over one", d.Person)
 	case CauseProtected:
 		return fmt.Sprintf(": links, exports, mounts and the node itself are changed at %s only, not over a link", d.Node)
 	case CauseSupport:
@@ -150,6 +156,9 @@ func (d Decision) Err(op string, at model.Address) error {
 	denial := &model.Error{Kind: model.KindDenied, Code: code, Subject: subject, Op: op, Path: at.Path, Name: at.Name, Node: d.Node, Detail: d.Explain()}
 	if code == CodeSupport && subject != "" {
 		denial.Remedy = SupportHint(d.Node, subject)
+	}
+	if d.Cause == CauseFromLink {
+		denial.Remedy = "an administrator of /** can set " + SettingFromLink + " to false on the user and on their roles"
 	}
 	if code == CodeChannel {
 		denial.Remedy = ChannelHint(d.Node, subject)

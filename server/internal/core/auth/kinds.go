@@ -51,7 +51,7 @@ var UserSchema = model.Schema{
 		userRateSetting(),
 		rulesSetting("The user's access rules: a pattern and a right (none, view, operate, configure, administer)."),
 	}, append(contact.Settings(), model.Option(SettingTunnels, model.Risk, model.Bool(false),
-		"Whether the user may open tunnels to the devices that they can configure. Only this node's administrators of /** can grant it.").AtItsNode())...),
+		"Whether the user may open tunnels to the devices that they can configure. Only this node's administrators of /** can grant it.").AtItsNode(), fromLinkSetting)...),
 	Functions: []model.Function{{
 		Name: FunctionCreateToken, Right: model.RightAdminister, Local: true,
 		Description: "Creates an API token that acts as this user. The token is shown only once.",
@@ -76,7 +76,7 @@ var roleSchema = model.Schema{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing,
 		Tenants: model.Refused, Displays: model.ShowsAll, Undo: NotUndone,
 	},
-	Settings: []model.Setting{rulesSetting("The role's access rules: a pattern and a right.")},
+	Settings: []model.Setting{rulesSetting("The role's access rules: a pattern and a right."), fromLinkSetting},
 }
 
 var foreignSchema = model.Schema{

@@ -45,7 +45,7 @@ func New(cfg Config) *Auth {
 	a := &Auth{
 		Policies: &Policies{
 			node: cfg.Name, Tree: cfg.Tree, Subjects: cfg.Subjects, log: cfg.Log.Named("access"), Grants: cfg.Grants,
-			authors: cfg.Authors, tenures: cfg.Tenures, syncObservers: cfg.Commits.Tell,
+			authors: cfg.Authors, tenures: cfg.Tenures, syncObservers: cfg.Commits.Tell, releases: cfg.Releases,
 		},
 		Sessions: NewSessions(cfg.Name, cfg.Reached, cfg.Tree, cfg.Store, cfg.Audit),
 		Tokens: &Tokens{
@@ -71,10 +71,10 @@ func (a *Auth) Module() controller.Module {
 		Name: "auth",
 		Kinds: []controller.Declaration{
 			{Schema: UserSchema, Kind: controller.Kind{
-				Controller: user, Folder: controller.UsersPath, Whole: true, Confidential: true,
+				Controller: user, Folder: controller.UsersPath, Whole: true, Confidential: true, Implied: isFromLinkSetting,
 				Supplies: map[string]controller.Supplier{contact.SettingTimezone: controller.NodeZone(contact.SettingQuietHours)},
 			}},
-			{Schema: roleSchema, Kind: controller.Kind{Controller: &roles{policies: a.Policies}, Folder: controller.RolesPath}},
+			{Schema: roleSchema, Kind: controller.Kind{Controller: &roles{policies: a.Policies}, Folder: controller.RolesPath, Implied: isFromLinkSetting}},
 			{Schema: foreignSchema, Kind: controller.Kind{Controller: &foreignUsers{policies: a.Policies}, Folder: controller.UsersPath}},
 			{Schema: tokenSchema, Kind: controller.Kind{Controller: a.Tokens, Folder: controller.UsersPath}},
 		},

@@ -7,6 +7,7 @@ import (
 
 	"banyan/access"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/tree"
 
 	"github.com/hashicorp/go-hclog"
@@ -23,6 +24,7 @@ type Policies struct {
 	authors       func() map[access.AuthorKey]*access.Restriction
 	tenures       func(*access.Decider) access.Tenures
 	syncObservers func() // brings all observers of the tree up to date, including Policies
+	releases      *releases.Node
 	log           hclog.Logger
 
 	wanted  atomic.Uint64 // counts changes
@@ -74,26 +76,33 @@ func (p *Policies) deciderOf(cfg access.Config) *access.Decider {
 	return decider
 }
 
+func (p *Policies) configWithoutUsers() access.Config {
+	return access.Config{
+		Node: p.node, People: map[string]*access.Policy{}, FromLink: map[string]bool{}, Foreign: map[access.Person]*access.Policy{}, Grants: p.Grants(),
+	}
+}
+
 // read collects the access configuration from the tree. A user with invalid rules gets no rights.
 func (p *Policies) read() access.Config {
-	cfg := access.Config{Node: p.node, People: map[string]*access.Policy{}, Foreign: map[access.Person]*access.Policy{}, Grants: p.Grants()}
+	cfg := p.configWithoutUsers()
 	roles, rotas := p.Roles(p.Tree), rotaRules(p.Tree)
 	for _, c := range controller.DirectlyBelow(p.Tree, controller.UsersPath) {
 		if c.Schema.Kind == controller.KindUser && c.SettingNamed(SettingEnabled).Bool() {
-			p.addPerson(&cfg, &c, roles, rotas)
+			p.addPerson(&cfg, p.Tree, &c, roles, rotas)
 		}
 	}
 	p.readForeign(p.Tree, &cfg)
 	return cfg
 }
 
-func (p *Policies) addPerson(cfg *access.Config, c *tree.Context, roles, rotas map[string][]access.Rule) {
+func (p *Policies) addPerson(cfg *access.Config, view controller.View, c *tree.Context, roles, rotas map[string][]access.Rule) {
 	policy, err := policyOf(c, roles, rotas[c.Path.Base()])
 	if err != nil {
 		p.log.Error("a user's rules cannot be used", "user", c.Path, "error", err)
 		policy, _ = access.NewPolicy(nil)
 	}
 	cfg.People[c.Path.Base()] = policy
+	cfg.FromLink[c.Path.Base()] = isMarkedFromLink(view, c)
 }
 
 // readForeign collects the rules for users of other nodes.
@@ -120,7 +129,7 @@ func (p *Policies) readForeign(view controller.View, cfg *access.Config) {
 // For returns the authorizer that would apply to one principal if the tree were view. It uses the
 // current grants, because a request cannot change its own peer's grant.
 func (p *Policies) For(view controller.View, who access.Principal) *access.Decider {
-	cfg := access.Config{Node: p.node, People: map[string]*access.Policy{}, Foreign: map[access.Person]*access.Policy{}, Grants: p.Grants()}
+	cfg := p.configWithoutUsers()
 	if who.Link != "" {
 		p.readForeign(view, &cfg)
 	} else if path, err := controller.UsersPath.Child(who.Chain.Person.Name); err == nil {
@@ -129,7 +138,7 @@ func (p *Policies) For(view controller.View, who access.Principal) *access.Decid
 			for _, name := range controller.SplitList(c.SettingNamed(SettingRoles).Text()) {
 				roles[name], _ = p.role(view, name)
 			}
-			p.addPerson(&cfg, &c, roles, rotaRules(view))
+			p.addPerson(&cfg, view, &c, roles, rotaRules(view))
 		}
 	}
 	return p.deciderOf(cfg).WithTenures(p.Decider().Tenures())

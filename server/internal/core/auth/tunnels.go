@@ -41,7 +41,7 @@ func mayTunnel(c *tree.Context) bool { return c.SettingNamed(SettingTunnels).Boo
 // guardTunnels refuses a change that would give, widen or take over a user's permission to open
 // tunnels, unless the caller is a local administrator of the whole node.
 func guardTunnels(rights *access.Decider, by access.Principal, user model.Path) error {
-	if by.Link == "" && rights.CanGrant(by, []access.Rule{{Pattern: model.Everything, Right: model.RightAdminister}}) == nil {
+	if administersNode(rights, by) {
 		return nil
 	}
 	return model.Errorf(model.KindDenied, "with %s, the rights and credentials of %s are changed only by this node's administrators of /**", SettingTunnels, user.Base())

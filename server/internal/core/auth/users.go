@@ -64,6 +64,9 @@ func (u *users) Check(ctx context.Context, p *controller.Proposal) error {
 	if err := checkTunnelUser(p); err != nil {
 		return err
 	}
+	if err := u.policies.markFromLink(p); err != nil {
+		return err
+	}
 	if _, decided := given[SettingEnabled]; decided && p.At != nil { // so the user's provider no longer enables them
 		p.Also = append(p.Also, store.DeleteRecord{Space: disabledSpace, Key: p.At.ID.String()})
 	}
@@ -138,6 +141,9 @@ func (u *users) Call(ctx context.Context, at *tree.Context, function string, arg
 	if err := u.checkTokenRights(by, &now, terms); err != nil {
 		return nil, err
 	}
+	if err := u.checkTokenFromLink(by, &now); err != nil {
+		return nil, err
+	}
 	if terms.tunnels {
 		if err := u.checkTunnelToken(CallerOf(ctx), by, &now); err != nil {
 			return nil, err
@@ -194,6 +200,9 @@ func (r *roles) Check(_ context.Context, p *controller.Proposal) error {
 			return err
 		}
 		if err := p.Rights.CanGrant(p.By, changed); err != nil {
+			return err
+		}
+		if err := r.policies.markFromLink(p); err != nil {
 			return err
 		}
 	}
