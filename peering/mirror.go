@@ -34,6 +34,7 @@ type Row struct {
 	Local    uint64 // this node's change number
 	Route    tree.Route
 	Extra    string // unknown fields from a newer version, forwarded unchanged
+	Narrowed bool   // its schema lacks an entry that the previous one had, which may be withdrawn
 }
 
 // Keeper stores mirrored data asynchronously, in batches. It is a cache: losing it only costs a

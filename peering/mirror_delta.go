@@ -471,7 +471,8 @@ func (m *Mirror) queuePut(r *decodedDelta, row *Row, defined uint64, occupants m
 		m.add(row.ID, c)
 	} else {
 		anew = m.redefined(c, defined)
-		r.lostEntries = r.lostEntries || losesEntries(c.schema, row.Schema)
+		row.Narrowed = losesEntries(c.schema, row.Schema)
+		r.lostEntries = r.lostEntries || row.Narrowed
 	}
 	m.newest = max(m.newest, row.Change)
 	c.content = m.contentHash(row)

@@ -240,6 +240,9 @@ func (n *Node) load(ctx context.Context) error {
 		return &model.Error{Kind: model.KindNotFound, Op: "open " + n.cfg.Data, Detail: "no node was made there", Remedy: "use `banyan init` first"}
 	}
 	mounts := n.peers.Mounts(own)
+	if err := n.peers.LoadWithdrawals(ctx, mounts); err != nil {
+		return err
+	}
 	contexts, err := n.store.Load(ctx, own, mounts, n.tree)
 	if err != nil {
 		return err

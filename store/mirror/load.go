@@ -15,6 +15,8 @@ import (
 type Mount struct {
 	ID   model.ContextID // ID of the mount's own context
 	Path model.Path
+	// Withdrawals are deleted from the file before it is read.
+	Withdrawals Withdrawals
 	// Each, if not nil, receives each row before it goes into the tree, and the total count, so
 	// that the caller can resume mirroring.
 	Each func(row *Row, count int)

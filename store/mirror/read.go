@@ -16,6 +16,11 @@ func (m *Mirror) read(ctx context.Context, mount Mount) (found *Contents, comple
 	m.io.Lock()
 	defer m.io.Unlock()
 	m.reopen()
+	if m.session != nil {
+		if err := m.dropWithdrawn(&mount.Withdrawals); err != nil {
+			m.abandon(err)
+		}
+	}
 	if m.session == nil {
 		return &Contents{}, false, nil
 	}

@@ -192,3 +192,41 @@ func TestWhatIsWrittenOverIsGoneFromTheBytes(t *testing.T) {
 		})
 	}
 }
+
+// TestOlderCopyLacksWhatWasWithdrawnSince loads a file as a new leader does.
+func TestOlderCopyLacksWhatWasWithdrawnSince(t *testing.T) {
+	const later = 1 << 20
+	hidden := model.MustPath("/devices/hidden")
+	for name, c := range map[string]struct {
+		withdraw                func(*mirror.Withdrawals)
+		showsHidden, showsOther bool
+	}{
+		"before the copy": {func(w *mirror.Withdrawals) { w.Add(hidden, 1) }, true, true},
+		"one context":     {func(w *mirror.Withdrawals) { w.Add(hidden, later) }, false, true},
+		"everything":      {func(w *mirror.Withdrawals) { w.AddAll(later) }, false, false},
+		"too many to list": {func(w *mirror.Withdrawals) {
+			w.Add(hidden, later)
+			for i := range uint64(1000) {
+				w.Add(model.MustPath(fmt.Sprint("/d", i)), later+i+1)
+			}
+		}, false, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newMirrored(t)
+			m.receive("/devices/hidden", 1, 1, remoteState(1))
+			m.receive("/devices/other", 2, 1, remoteState(2))
+			m.mirror.Flush()
+			c.withdraw(&m.mount.Withdrawals)
+
+			for range 2 {
+				m = m.restart()
+				_, showsHidden := m.tree.Lookup(model.MustPath("/sites/berlin/devices/hidden"))
+				_, showsOther := m.tree.Lookup(model.MustPath("/sites/berlin/devices/other"))
+				resumes := m.mirror.State().Chain != nil
+				if showsHidden != c.showsHidden || showsOther != c.showsOther || resumes != c.showsHidden {
+					t.Errorf("shows the hidden one: %v, the other: %v, resumes without a comparison: %v", showsHidden, showsOther, resumes)
+				}
+			}
+		})
+	}
+}

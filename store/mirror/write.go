@@ -309,10 +309,6 @@ func (m *Mirror) write(b *mirrorBatch) error {
 }
 
 func (m *Mirror) writeRemoval(r *Removal) error {
-	origin, err := m.interned.origin(m.session, r.ID)
-	if err != nil {
-		return err
-	}
 	m.change = max(m.change, r.Change)
 	for _, table := range []string{"contexts", "samples"} {
 		if err := m.session.Exec("DELETE FROM "+table+" WHERE path = ?1", r.Path.String()); err != nil {
@@ -322,6 +318,11 @@ func (m *Mirror) writeRemoval(r *Removal) error {
 	if r.Withdrawn {
 		m.withdrawn, m.horizon = true, max(m.horizon, r.Change+1)
 		return nil
+	}
+
+	origin, err := m.interned.origin(m.session, r.ID)
+	if err != nil {
+		return err
 	}
 	return m.session.Exec(`INSERT INTO tombstones (change, path, origin, number, version_ordinal, version_random, version)
 		VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7) ON CONFLICT (change) DO NOTHING`,

@@ -44,6 +44,8 @@ type Links struct {
 	// and the first Reconcile use it.
 	loadedRows map[model.ContextID][]peering.Row
 
+	withdrawals *withdrawalLog
+
 	Interests *interests
 	renewals  *renewals
 	traffic   *dailyTraffic

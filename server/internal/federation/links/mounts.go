@@ -159,7 +159,7 @@ func (l *Links) newMount(ctx context.Context, id model.ContextID, at router.Moun
 		place = peering.Place{Heard: state.Heard}
 	}
 	m.mirror = peering.NewMirror(peering.MirrorConfig{
-		Tree: l.Tree, Mount: at.Path, Self: l.Self, Peer: tree.Hop{Node: peer, Name: peerName}, Keeper: mirrorWriter{stored, l},
+		Tree: l.Tree, Mount: at.Path, Self: l.Self, Peer: tree.Hop{Node: peer, Name: peerName}, Keeper: mirrorWriter{id, stored, l},
 		Room: l.contextsLeft, KeepOutages: stored.KeepOutages, Outages: stored.Outages(),
 		Admit: l.admitterOf(at.Path, peer), FixedName: l.InTenant(at.Path) || l.hasLocalName(at.Link),
 	}, rows, place)
@@ -284,6 +284,7 @@ func (l *Links) hasLink(name string) bool {
 
 // mirrorWriter passes a mirror's changes to the store.
 type mirrorWriter struct {
+	mount model.ContextID
 	to    *mirror.Mirror
 	links *Links
 }
@@ -291,6 +292,7 @@ type mirrorWriter struct {
 // Forget deletes the stored mirror, including its tombstones.
 func (k mirrorWriter) Forget() {
 	k.to.Forget()
+	k.links.withdrawals.update(k.mount, func(all *mirror.Withdrawals) { all.AddAll(k.links.Tree.ChangeHead() + 1) })
 	k.links.forgot.Store(true)
 	controller.Signal(k.links.wake)
 	controller.Signal(k.links.Purged)
@@ -298,6 +300,7 @@ func (k mirrorWriter) Forget() {
 
 // Keep queues changes for the store.
 func (k mirrorWriter) Keep(gone []peering.Gone, rows []peering.Row, at peering.Place) {
+	k.links.withdrawals.note(k.mount, gone, rows)
 	removals := make([]mirror.Removal, len(gone))
 	for i, g := range gone {
 		removals[i] = mirror.Removal{ID: g.ID, Path: g.Path, Version: g.Version, Change: g.Local, Withdrawn: g.Withdrawn}

@@ -29,6 +29,7 @@ func (l *Links) Run(ctx context.Context) error {
 	work.Go(func() { _ = l.hooks.Run(inner) })
 	work.Go(func() { l.Interests.run(inner) })
 	work.Go(func() { l.renewals.run(inner) })
+	work.Go(func() { l.withdrawals.run(inner) })
 	ticker := time.NewTicker(refreshTime)
 	defer ticker.Stop()
 	for waiting, stopped := []chan struct{}(nil), false; !stopped; {
