@@ -14,6 +14,8 @@ import (
 type Listener struct {
 	Sender *Sender // after Gateway.Begin has returned for it
 	Filter string
+	// MayReport reports whether the client has the right to publish for the context at these segments.
+	MayReport func(segments []string) bool
 }
 
 // subjects records whose availability a connection reports. A device reports only its own, while a
@@ -100,7 +102,7 @@ func (g *Gateway) listensItself(st *connectionState, topic string) bool {
 // isDevice reports whether a subscription seems to be the device's own, and not a logger's or a gateway's.
 func (st *connectionState) isDevice(l Listener) bool {
 	self, isGateway := l.Sender.subjects.self()
-	if isGateway {
+	if isGateway || !st.hasDeviceCredential(l) {
 		return false
 	}
 
@@ -136,6 +138,17 @@ func (st *connectionState) isDevice(l Listener) bool {
 	// logger, but it may be a gateway.
 	servesSiblings := isAround && levels[wildcard] == "+" && wildcard >= len(self)-1
 	return publishes && !servesSiblings && !st.mayBeRelay(l.Sender)
+}
+
+// hasDeviceCredential reports whether a subscriber has signed in like the publisher of the device's values. If
+// there is none since the start, it must at least be allowed to publish them.
+func (st *connectionState) hasDeviceCredential(l Listener) bool {
+	names := st.member.names
+	if st.sender != nil && st.sender.owner == l.Sender.owner {
+		return true
+	}
+	mayBePublisher := st.sender == nil || l.Sender.sameClient(st.sender)
+	return mayBePublisher && l.MayReport(segmentsOf(names[0], names[1:]))
 }
 
 // mayBeRelay reports whether a client shows signs of being a gateway or a bridge.

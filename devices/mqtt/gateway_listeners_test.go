@@ -74,6 +74,20 @@ func TestALoggerOfOneDeviceDoesNotStandInForIt(t *testing.T) {
 	})
 }
 
+func TestALoggerWithAnotherCredentialTakesNoCommand(t *testing.T) {
+	atSite(t, func(s *site) {
+		s.connect("ups", "").says(`ups {"outlet":true,"online":false}`).leaves()
+		s.connectAs("other", "ups", "").subscribes("ups/set")
+		s.set("ups:outlet", "false", notSent)
+
+		s.restart()
+		s.connectAs("viewer", "logger", "").subscribes("ups/set").subscribes("ups/#")
+		s.set("ups:outlet", "false", notSent)
+		s.connect("ups", "").subscribes("ups/set")
+		s.set("ups:outlet", "false", shed)
+	})
+}
+
 func TestAGatewayIsNotItsDevice(t *testing.T) {
 	for _, c := range []struct{ will, filter, messages string }{
 		{"", "g/#", "g/a/availability offline"},

@@ -73,17 +73,20 @@ func (s *site) handle(from *Sender, text string) error {
 	return s.Take(from, &Route{Topic: topic, Place: place}, []byte(payload))
 }
 
-// peer is a client. All have the same credential.
+// peer is a client. By default, all have the same credential.
 type peer struct {
 	Sender
 	site     *site
 	lastWill string
 }
 
-func (s *site) connect(id, will string) *peer {
+func (s *site) connect(id, will string) *peer { return s.connectAs("token", id, will) }
+
+// connectAs connects with another credential. The credential "viewer" may not publish.
+func (s *site) connectAs(owner, id, will string) *peer {
 	p := &peer{site: s, lastWill: will}
 	topic, payload, _ := strings.Cut(will, " ")
-	s.Begin(&p.Sender, "token", id, topic, []byte(payload))
+	s.Begin(&p.Sender, owner, id, topic, []byte(payload))
 	return p
 }
 
@@ -95,7 +98,7 @@ func (p *peer) says(messages ...string) *peer {
 }
 
 func (p *peer) subscribes(filter string) *peer {
-	p.site.listeners = append(p.site.listeners, Listener{&p.Sender, filter})
+	p.site.listeners = append(p.site.listeners, Listener{&p.Sender, filter, func([]string) bool { return p.owner != "viewer" }})
 	return p
 }
 

@@ -179,6 +179,12 @@ func (c *client) checkPublish(d *access.Decider, topic string) (mqtt.Place, erro
 	return place, err
 }
 
+// mayReport reports whether the client may publish the values of the device at some segments.
+func (c *client) mayReport(segments []string) bool {
+	path, err := c.broker.pathOf(segments)
+	return err == nil && c.has(c.broker.Router.Decider(), model.RightOperate, access.Entity{Path: path})
+}
+
 // CheckWill implements engine.Client.
 func (c *client) CheckWill(topic string, payload []byte) error {
 	d, err := c.decider()

@@ -219,7 +219,7 @@ func (c *client) Connected(will engine.Message) {
 func (b *broker) listeners(topic string) (all []mqtt.Listener) {
 	for _, r := range b.server.Receivers(topic) {
 		if c, is := r.Rights.(*client); is && c.begun.Load() {
-			all = append(all, mqtt.Listener{Sender: &c.sender, Filter: r.Filter})
+			all = append(all, mqtt.Listener{Sender: &c.sender, Filter: r.Filter, MayReport: c.mayReport})
 		}
 	}
 	return all
