@@ -56,6 +56,7 @@ type DriverEnv struct {
 	broker func() broker.Node // nil where there is no node
 	secret *secretFunc        // nil where there is no node
 	mibs   snmp.MIBs          // nil where there is no node
+	locks  bacnet.LockStore   // nil where there is no node
 
 	lastRestore func(context.Context) string // nil where there is no node
 }
@@ -68,7 +69,7 @@ func Drivers(env DriverEnv) []devices.Driver {
 	}
 	return []devices.Driver{
 		amqp.Driver{Profiles: env.Profiles},
-		&bacnet.Driver{},
+		&bacnet.Driver{Locks: env.locks},
 		coap.Driver{Profiles: env.Profiles},
 		dns.Driver{},
 		exec.New(programs),
@@ -159,6 +160,7 @@ func (n *Node) openProfiles(context.Context) error {
 			return broker.Node{Env: n.env(), Auth: n.auth, Audit: n.audit, Router: n.router, API: n.api, Alerts: n.alerts, Storage: n.brokers, Look: n.peers.Look}
 		}
 		env.lastRestore = n.lastRestoreOfDevice
+		env.locks = driverRecord{n, "bacnet-locks"}
 		env.secret = new(n.driverSecrets())
 		if n.term != nil {
 			env.Listen = n.term.Listen
@@ -167,6 +169,7 @@ func (n *Node) openProfiles(context.Context) error {
 		n.driversWith = func(other *profiles.Registry) []devices.Driver {
 			trial := env
 			trial.Profiles = other
+			trial.locks = nil // the record belongs to the running driver
 			return Drivers(trial)
 		}
 	}

@@ -39,8 +39,9 @@ type listing struct {
 	leftOut []wire.Object // objects of unsupported types
 
 	doorMembers []wire.Object
-	otherLocks  string // door members that are objects of other devices; see lockName
-	doorsUnread bool   // the door members could not be read, so any binary output may be a lock
+	locks       []lockID // the door members that can be commanded, of any device
+	otherLocks  string   // door members that are objects of other devices; see lockName
+	doorsUnread bool     // the door members could not be read, so any binary output may be a lock
 }
 
 func (l *listing) ofType(t wire.Type) []wire.Object {
@@ -188,6 +189,9 @@ func (s *session) readListing(ctx context.Context) (*listing, error) {
 // removeAfter, removes them. The caller holds mu.
 func (d *device) applyListing(out publisher, l *listing) (err error) {
 	d.listing = l
+	d.driver.members.Store(d, l.locks)
+	d.driver.known.add(l.locks)
+	d.wake(jobEvents)
 	if !l.doorsUnread || l.otherLocks != "" {
 		d.state.Locks = l.otherLocks
 		d.driver.locks.Store(d, l.otherLocks)

@@ -1,8 +1,11 @@
 package bacnet
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"math"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -233,5 +236,39 @@ func TestLockOfAnotherControllersDoor(t *testing.T) {
 			other.resume()
 			pass(time.Second)
 		}
+	})
+}
+
+type lockMemory struct{ value atomic.Pointer[[]byte] }
+
+func (m *lockMemory) Load(context.Context) ([]byte, error) {
+	return *cmp.Or(m.value.Load(), new([]byte)), nil
+}
+
+func (m *lockMemory) Save(_ context.Context, value []byte) error {
+	m.value.Store(&value)
+	return nil
+}
+
+func TestLockStaysProtectedWithoutItsDoor(t *testing.T) {
+	stored := &lockMemory{}
+	inSite(t, func(s *site) {
+		s.driver.Locks = stored
+		d, doors := airHandler(simulated.Options{}), simulated.NewDevice(7, "Doors", simulated.Options{})
+		doors.Add(door, "Entrance", simulated.Properties{wire.DoorMembers: {wire.ID(d.ID()).In(0), wire.ID(fan).In(1)}})
+		s.serve("10.0.0.7", simulated.Server{Direct: doors})
+		other := s.start("address=10.0.0.7", "instance=7")
+		r := s.monitor(d)
+		r.call(":forget_locks") // the door still lists it
+		other.stop()
+		s.has(r.set(fan, model.Bool(true)), "commands to doors")
+	})
+
+	inSite(t, func(s *site) { // after a restart, in a device that was created anew
+		s.driver.Locks = stored
+		r := s.monitor(airHandler(simulated.Options{}))
+		s.has(r.set(fan, model.Bool(true)), "commands to doors")
+		r.call(":forget_locks")
+		s.must(r.set(fan, model.Bool(true)))
 	})
 }

@@ -227,6 +227,7 @@ func (*device) Write(context.Context, int, model.Value, devices.Publisher) error
 func (d *device) Close() error {
 	d.driver.claims.Delete(d)
 	d.driver.locks.Delete(d)
+	d.driver.members.Delete(d)
 	d.driver.budgets.withdraw(d)
 	d.binding.release()
 	return nil

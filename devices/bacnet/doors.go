@@ -95,10 +95,16 @@ func (s *session) findDoorMembers(ctx context.Context, l *listing) error {
 				owner = id
 				continue
 			}
+			t := objectTypes[id.Type()]
+			isCommandable := t != nil && t.role >= settable
 			if s.isOwn(owner) {
+				owner = s.Device
 				l.doorMembers = append(l.doorMembers, id)
-			} else if t := objectTypes[id.Type()]; t != nil && t.role >= settable {
+			} else if isCommandable {
 				l.otherLocks += lockName(owner.Instance(), id)
+			}
+			if isCommandable {
+				l.locks = append(l.locks, lockID{owner.Instance(), id})
 			}
 			owner = s.Device
 		}
@@ -115,6 +121,10 @@ func lockName(device uint32, id wire.Object) string { return fmt.Sprintf("(%d %d
 
 // isDoor reports whether commanding an object may open a door of any of the node's devices. The caller holds mu.
 func (d *device) isDoor(id wire.Object) bool {
+	if d.driver.known.has(lockID{d.instance, id}) {
+		return true
+	}
+
 	name := lockName(d.instance, id)
 	for _, locks := range d.driver.locks.Range {
 		if strings.Contains(locks.(string), name) {

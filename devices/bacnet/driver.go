@@ -20,6 +20,11 @@ const Kind = "bacnet"
 
 // Driver opens BACnet devices, which share its sockets. The zero value is ready.
 type Driver struct {
+	// Locks stores which objects are door locks. Without it they are known until the program ends.
+	Locks LockStore
+
+	known   knownLocks
+	members sync.Map // listing.locks by *device
 	pool    client.Pool
 	layouts sync.Map // *layout by shape
 	claims  sync.Map // claim by *device
@@ -108,6 +113,7 @@ const (
 	functionRead
 	functionRediscover
 	functionForgetOverrides
+	functionForgetLocks
 )
 
 const defaultRate = 20
@@ -206,6 +212,10 @@ var schema = &model.Schema{
 			Name: "forget_overrides", Right: model.RightConfigure, Idempotent: true,
 			Description: "Gives up the timed overrides of a device that is gone for good. They are not released.",
 			Results:     []model.Field{field("forgotten", model.TypeInt64, "How many there were.")},
+		},
+		functionForgetLocks: {
+			Name: "forget_locks", Right: model.RightAdminister, Local: true, Idempotent: true,
+			Description: "Stops treating the device's objects as locks, unless a door of an enabled device still lists them.",
 		},
 	},
 	Events: []model.EventType{eventNotification, eventAccess, eventOverrideEnded, eventDevice},

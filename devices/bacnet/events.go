@@ -86,7 +86,9 @@ func (d *device) queueDeviceEvent(severity model.Severity, format string, args .
 func (d *device) recordEvents(ctx context.Context, out publisher) time.Duration {
 	err := d.flush(ctx, out)
 	d.warn("storing events", err)
-	if err != nil {
+	locksErr := d.driver.known.save(ctx, d.driver.Locks)
+	d.warn("storing door locks", locksErr)
+	if err != nil || locksErr != nil {
 		return 5 * time.Second
 	}
 	return idle

@@ -62,6 +62,10 @@ func (d *device) restore(ctx context.Context, out publisher) error {
 		return model.Errorf(model.KindCorrupt, "the timed overrides cannot be loaded: %v", err)
 	}
 
+	if err := d.driver.known.load(ctx, d.driver.Locks); err != nil {
+		return err
+	}
+
 	mark, _ := out.Mark(ctx) // a node may store no events
 	if json.Unmarshal(mark, &d.state) != nil || d.state.Instance != d.instance {
 		d.state = persistentState{Instance: d.instance}

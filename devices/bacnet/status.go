@@ -80,6 +80,8 @@ func (d *device) Call(ctx context.Context, function int, arguments []model.Argum
 		return d.anyProperty(ctx, out, arguments)
 	case functionForgetOverrides:
 		return d.forgetOverrides(ctx, out)
+	case functionForgetLocks:
+		return nil, d.forgetLocks(ctx)
 	}
 
 	d.mu.Lock()
