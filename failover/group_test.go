@@ -33,6 +33,7 @@ type group struct {
 	members []*member
 	leader  atomic.Pointer[leader]
 	terms   atomic.Int32 // in which a node ran
+	tail    uint64       // the default of member.tail
 }
 
 type member struct {
@@ -99,6 +100,12 @@ func (m *member) files() store.Config {
 
 func newGroup(t *testing.T, size int) *group {
 	g := &group{T: t}
+	g.found(size)
+	return g
+}
+
+func (g *group) found(size int) {
+	t := g.T
 	first := g.newMember()
 	_, err := pki.CreateSealer(first.dir)
 	check(t, err)
@@ -122,13 +129,12 @@ func newGroup(t *testing.T, size int) *group {
 		}
 		return nil
 	})
-	return g
 }
 
 func (g *group) start(m *member) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cfg := failover.GroupConfig{
-		Store: m.files(), Logger: hclog.NewNullLogger(), Started: func() {}, TailEntries: cmp.Or(m.tail, 8), DigestEvery: time.Second,
+		Store: m.files(), Logger: hclog.NewNullLogger(), Started: func() {}, TailEntries: cmp.Or(m.tail, g.tail, 8), DigestEvery: time.Second,
 		Listen: func(address string) (net.Listener, error) { return net.Listen("tcp", address) },
 		Lead:   func(ctx context.Context, t *failover.Term) error { return g.lead(ctx, m, t) },
 		Copied: []string{"rules.state"}, Compared: "profiles/*.yaml",

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"runtime"
+	"sync"
 
 	"banyan/model"
 	"banyan/store"
@@ -18,6 +19,8 @@ type raftLog struct {
 	file *store.RaftLog
 	fail func(error)
 	disk *diskWatch // may be nil
+
+	erasing sync.Mutex // held while the value of eraseKey is changed
 }
 
 var (

@@ -235,6 +235,11 @@ func (r *replica) applyCommits(at store.Stamp, e *entry, out *outcome) error {
 		if err != nil {
 			return err
 		}
+		if commit.Erases() {
+			if err := r.raftLog.eraseThrough(at.Index); err != nil {
+				return err
+			}
+		}
 		var failure *store.Failure
 		if results[i], out.answers[i].err = tx.Apply(commit); errors.As(out.answers[i].err, &failure) {
 			return failure
@@ -312,6 +317,11 @@ func (r *replica) adopt(roster *Roster) error {
 	defer r.adopting.Unlock()
 	if roster.Index <= r.roster.Load().Index {
 		return nil
+	}
+	if roster.replacesKey(r.roster.Load()) {
+		if err := r.raftLog.eraseThrough(roster.Index); err != nil {
+			return err
+		}
 	}
 	if err := roster.writeFiles(r.dir); err != nil {
 		return err

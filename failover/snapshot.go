@@ -318,25 +318,43 @@ const (
 	heldFactor   = 16              // a held log grows to this many times the tail's bytes
 )
 
-// compact takes a snapshot and drops the start of the log when it is twice as long as its tail.
+// compact takes a snapshot and drops the start of the log when it is twice as long as its tail, or has
+// something that was erased.
 func (g *Group) compact(ctx context.Context) {
+	var erase uint64
 	for backoff.Sleep(ctx, min(compactEvery, 10*g.Roster().Timeout)) {
 		first, last, err := g.raftLog.file.Bounds()
 		entries, bytes := g.cfg.TailEntries, g.cfg.TailBytes
-		if g.snapshotsSending.Load() > 0 || time.Now().UnixNano() < g.heldUntil.Load() {
+		isHeld := g.snapshotsSending.Load() > 0 || time.Now().UnixNano() < g.heldUntil.Load()
+		if isHeld {
 			entries, bytes = math.MaxInt32, heldFactor*bytes
 		}
 		tail, problem := g.raftLog.file.Tail(entries, bytes)
-		if g.raftLog.failOn(errors.Join(err, problem)) != nil || last-first < 2*max(tail, 1) {
-			continue
+
+		// An erasure waits for one round, in which the other members get the entries before it.
+		due := erase
+		erase, _ = g.raftLog.GetUint64([]byte(eraseKey)) // 0 if it is damaged
+		switch {
+		case g.raftLog.failOn(errors.Join(err, problem)) != nil:
+		case due != 0 && erase != 0 && !isHeld:
+			err = g.eraseLog(ctx, due)
+		case last-first >= 2*max(tail, 1):
+			err = g.dropAllBut(ctx, max(tail, 1))
 		}
-		if err = g.reload(func(c *raft.ReloadableConfig) { c.TrailingLogs = max(tail, 1) }); err == nil {
-			err = await(ctx, func() raft.Future { return g.raft.Snapshot() })
-		}
-		if err == nil {
-			g.testHook("log compacted")
-		} else if ctx.Err() == nil {
+		if err != nil && ctx.Err() == nil {
 			g.log.Debug("the log was not compacted", "error", err)
 		}
 	}
+}
+
+// dropAllBut takes a snapshot, and keeps only that many of the entries.
+func (g *Group) dropAllBut(ctx context.Context, tail uint64) error {
+	if err := g.reload(func(c *raft.ReloadableConfig) { c.TrailingLogs = tail }); err != nil {
+		return err
+	}
+	if err := await(ctx, func() raft.Future { return g.raft.Snapshot() }); err != nil {
+		return err
+	}
+	g.testHook("log compacted")
+	return nil
 }

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
@@ -113,6 +114,28 @@ func TestReplacedSecrets(t *testing.T) {
 	expect(r.undoes(admin, id, true), "is not kept", "third true")
 	r.ok(admin, "set /system:changes_keep", "2400h")
 	waittest.Until(t, "the secrets are deleted", func() bool { return kept(r.store) == 0 })
+}
+
+func TestErasedChangesLeaveTheDatabase(t *testing.T) {
+	t.Parallel()
+	r := startNode(t)
+	r.ok(r.token, "create /devices/pump simulator")
+	r.ok(r.token, "set /devices/pump:points", "7")
+	var documents [][]byte
+	err := r.store.Records(t.Context(), "changes", "", func(_ string, document []byte) error {
+		documents = append(documents, bytes.Clone(document))
+		return nil
+	})
+	if err != nil || len(documents) < 2 {
+		t.Fatal(len(documents), err)
+	}
+
+	r.rest(r.token, http.MethodDelete, "/changes?path=/devices/pump", "")
+	waittest.Until(t, "the changes have left the files", func() bool {
+		database, _ := os.ReadFile(filepath.Join(r.dir, "node.db"))
+		log, _ := os.ReadFile(filepath.Join(r.dir, "node.db-wal"))
+		return !bytes.Contains(append(database, log...), documents[len(documents)-1])
+	})
 }
 
 func TestEverythingComesBackWithoutItsSecrets(t *testing.T) {

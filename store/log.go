@@ -25,6 +25,9 @@ const (
 // is written until it succeeds (see Begin), or the WAL would use up the space that the checkpoint
 // needs.
 func (s *Store) KeepLogShort() error {
+	if err := s.finishErasure(); err != nil {
+		return err
+	}
 	info, err := os.Stat(s.logFile())
 	if err != nil || info.Size() < s.cfg.LongLog {
 		return nil //nolint:nilerr // no log, nothing to move

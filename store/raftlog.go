@@ -94,6 +94,20 @@ func (l *RaftLog) Delete(first, last uint64) error {
 	})
 }
 
+// Scrub rewrites the file and empties its WAL, so that neither has the bytes of deleted entries. It
+// reports false if a reader or a full disk has prevented that.
+func (l *RaftLog) Scrub() (done bool, err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if err = l.writer.Exec("VACUUM"); err == nil {
+		done, err = l.writer.TruncateLog()
+	}
+	if err = sqlite.UnlessFull(err); err != nil {
+		return false, &Failure{File: "raft.db", Doing: "writing", Err: err}
+	}
+	return done, nil
+}
+
 // Entry reads one entry.
 func (l *RaftLog) Entry(index uint64) (e RaftEntry, found bool, err error) {
 	var sum uint32

@@ -48,6 +48,9 @@ func (t *Transaction) putRecord(c *PutRecord) error {
 }
 
 func (t *Transaction) deleteRecord(c DeleteRecord) error {
+	if c == Erasure {
+		return t.beginErasure()
+	}
 	return t.exec("DELETE FROM records WHERE space = ?1 AND key = ?2", c.Space, c.Key)
 }
 

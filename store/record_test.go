@@ -71,3 +71,20 @@ func TestBackupsLackReplacedSecrets(t *testing.T) {
 		t.Error("the node has lost the record")
 	}
 }
+
+func TestErasedRecordsLeaveTheFiles(t *testing.T) {
+	n := openNode(t, Config{Dir: t.TempDir()})
+	n.do(PutRecord{"one", "large", bytes.Repeat([]byte("canary"), 10_000)}, PutRecord{"one", "small", []byte("a canary")})
+	n = n.reopen()
+	n.do(PutRecord{"one", "recent", []byte("a canary")})
+	n.do(Erasure, DeleteRecord{"one", "large"}, PutRecord{"one", "small", nil}, DeleteRecord{"one", "recent"})
+	if err := n.KeepLogShort(); err != nil {
+		t.Fatal(err)
+	}
+
+	for _, name := range []string{"node.db", "node.db-wal"} {
+		if content, err := os.ReadFile(filepath.Join(n.cfg.Dir, name)); err != nil || bytes.Contains(content, []byte("canary")) {
+			t.Errorf("%s still has it (%v)", name, err)
+		}
+	}
+}

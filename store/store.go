@@ -131,6 +131,7 @@ type Store struct {
 
 	restores []Restore    // history of restores, as read at start-up
 	copying  atomic.Int32 // copies of node.db in progress
+	erasing  atomic.Bool  // the WAL has not been emptied since an Erasure
 }
 
 // Open opens a node's directory, creating it if needed, and durably starts a new epoch. It also

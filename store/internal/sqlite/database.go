@@ -70,8 +70,11 @@ func (d Durability) Open(file string, connections int, readOnly bool) *sql.DB {
 		"_cache_size": {strconv.Itoa(-d.CachePages)}, "mode": {"rwc"},
 		"_mutex": {"no"}, // database/sql gives a connection to one goroutine at a time
 	}
-	if d == Cache {
+	switch d {
+	case Cache:
 		values.Set("_secure_delete", "1") // withdrawn data must not remain in the file
+	case Authoritative:
+		values.Set("_secure_delete", "FAST") // it adds no writes
 	}
 	if readOnly {
 		values.Set("_query_only", "1")

@@ -141,6 +141,12 @@ func (s *Session) TruncateLog() (emptied bool, err error) {
 	return s.checkpoint("PRAGMA wal_checkpoint(TRUNCATE)")
 }
 
+// SecureDelete sets the pragma secure_delete. Its statement is not cached, because it acts when it is prepared.
+func (s *Session) SecureDelete(mode string) error {
+	_, err := s.Conn.ExecContext(context.Background(), "PRAGMA secure_delete = "+mode)
+	return err
+}
+
 func (s *Session) checkpoint(pragma string) (complete bool, err error) {
 	var busy, frames, moved int
 	err = s.Conn.QueryRowContext(context.Background(), pragma).Scan(&busy, &frames, &moved)

@@ -185,7 +185,10 @@ func (s *Service) rewrite(ctx context.Context, on documentStore, entries entrySe
 	}
 
 	for _, c := range commits {
-		if err := s.commit(ctx, c.changes...); err != nil {
+		if len(c.changes) == 0 {
+			continue
+		}
+		if err := s.commit(ctx, slices.Insert(c.changes, 0, store.Change(store.Erasure))...); err != nil {
 			return err
 		}
 		if on == s.log {
