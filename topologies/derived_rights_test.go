@@ -31,24 +31,20 @@ func TestHeavyEndAfterARestartShowsNoHiddenSource(t *testing.T) {
 		n.set("berlin", "/devices/hidden:setpoint", "4711.25")
 		n.set("hq", "/users/partial:ntfy", "private-partial")
 		n.create("hq", "/channels/push", "webhook", "preset=ntfy", "url="+toUser.URL+"/team", "personal=true")
-		n.create("hq", "/routes/ops", "route", "channel=/users/partial", "definitions=/**/alerts/scalar")
+		n.create("hq", "/routes/ops", "route", "channel=/users/partial", "definitions=/**/alerts/scalar", "group_interval=10m")
 		n.create("berlin", "/alerts/scalar", "alert", "message=scalar {value}", "close_after=0s",
 			`query=setpoint{path="/devices/sim"} * 0 + scalar(setpoint{path="/devices/hidden"}) > 1000`)
 		time.Sleep(3 * time.Minute)
 		n.contains("what the user is sent", toUser.all(), "scalar on sim (")
 
-		for _, c := range n.clients {
-			c.Close()
-		}
-		clear(n.clients)
-		n.must(n.Kill("hq"))
+		before := len(toUser.all())
 		n.set("berlin", "/devices/hidden:setpoint", "20")
 		time.Sleep(3 * time.Minute)
-		before := len(toUser.all())
-		n.must(n.Restart("hq"))
+		n.same("what is sent within the route's interval", toUser.all()[before:], "")
+		n.restart("hq")
 		time.Sleep(10 * time.Minute)
-		n.contains("the end", toUser.all()[before:], "scalar on sim (")
 		n.omits("what the user is sent", toUser.all(), "4711.25")
+		n.contains("the end", toUser.all()[before:], "scalar on sim (")
 	})
 }
 
