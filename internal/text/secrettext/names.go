@@ -25,7 +25,7 @@ var (
 	likelyEndings = []string{"token", "secret"}
 	// These tokens are positions in a listing.
 	cursorEndings = strings.Fields("pagetoken nexttoken continuationtoken synctoken skiptoken")
-	likelyWords   = strings.Fields("pass pwd community cookie sig psk")
+	likelyWords   = strings.Fields("pass pwd community cookie sig psk jsessionid phpsessid")
 	possibleWords = strings.Fields("key auth code appid signature hmac jwt sid sessionid credentials")
 )
 

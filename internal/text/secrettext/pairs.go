@@ -74,6 +74,9 @@ func (s *scanner) scanPairs() {
 		}
 		start := s.back(end, isNameByte)
 		name, isLabel := strings.CutPrefix(s.text[start:end], paramLabel)
+		if name == "p" && s.isInfluxLogin(start) {
+			name = "password"
+		}
 		if len(name) < 3 || s.byteAt(start-1) == '/' {
 			continue
 		}
@@ -90,6 +93,13 @@ func (s *scanner) scanPairs() {
 			i = max(i, s.entry(p, i+1)-1)
 		}
 	}
+}
+
+// isInfluxLogin reports whether the name at a position is a parameter beside u, as in InfluxDB's u=USER&p=PASSWORD.
+func (s *scanner) isInfluxLogin(at int) bool {
+	const maxQuery = 200
+	near := s.text[max(0, at-maxQuery):min(len(s.text), at+maxQuery)]
+	return isOneOf(s.byteAt(at-1), "?&") && (strings.Contains(near, "?u=") || strings.Contains(near, "&u="))
 }
 
 // paramLabel begins the labels of a Prometheus target that become parameters of its URL.

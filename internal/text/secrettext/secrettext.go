@@ -5,6 +5,7 @@ package secrettext
 
 import (
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -170,12 +171,15 @@ func anyCell(table *model.Table, is func(model.Value) bool) bool {
 	return slices.ContainsFunc(table.Rows, func(row []model.Value) bool { return slices.ContainsFunc(row, is) })
 }
 
+// anyMask also matches Mask after a program has percent-encoded it while editing a URL.
+var anyMask = regexp.MustCompile(`(?:~|%7[Ee])masked(?:~|%7[Ee])`)
+
 // HasMask reports whether a text, or a cell of a table, contains Mask.
 func HasMask(v model.Value) bool {
 	if v.Type() == model.TypeTable {
 		return anyCell(v.Table(), HasMask)
 	}
-	return v.Type() == model.TypeString && strings.Contains(v.Text(), Mask)
+	return v.Type() == model.TypeString && strings.Contains(v.Text(), "masked") && anyMask.MatchString(v.Text())
 }
 
 // Hides reports whether masked is what a reader gets in place of a value that has a secret.

@@ -38,6 +38,7 @@ var examples = map[place][]string{
 		`{"user": "u", "password": "«a \"b\" c»"}`, "headers: 'Authorization: Bearer «abc»'", `api_key = "«abc»"`, "run --password «pw» -v", "use «btk_0123456789abc» once",
 		"- {targets: [h], labels: {__param_token: «abc»}}", "- {target_label: __param_key, replacement: «0f3a9c1b»}\n- {target_label: a, replacement: b}",
 		"- replacement: '«abc»'\n  target_label: __param_token",
+		"http://h:8086/query?u=mon&p=«pw»&db=a", "http://h/app;jsessionid=«4F3A9C1BE27D4F60»?p=2",
 		"-----BEGIN EC PRIVATE KEY-----\n«abc\ndef»\n-----END EC PRIVATE KEY-----",
 
 		"https://h/?page=health&key=temperature&code=DE&sort_key=name&page_token=a1b2c3d4e5", "https://h/?token=&auth=true&bypass=cache", "https://u@h/a:b@c",
