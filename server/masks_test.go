@@ -10,6 +10,7 @@ import (
 	"banyan/internal/testing/needs"
 	"banyan/internal/text/secrettext"
 	"banyan/model"
+	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/router"
@@ -59,6 +60,29 @@ func TestKeyInURLWorksAndNeedsConfigure(t *testing.T) {
 }
 
 // TestNoWayOfWritingStoresAMask writes at the owner, and from the node above.
+// Earlier releases recorded the whole URL in the event of a user's action.
+func TestOldEventsGiveNoSecretToConditions(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	n := startNode(t)
+	n.ok(n.token, "create /devices/api http", "url="+keyedURL+"first", "enabled=false")
+	device, _ := n.Tree().Lookup(model.MustPath("/devices/api"))
+	old := model.Event{Name: "act", Severity: model.SeverityInfo, Message: "of an earlier release", Fields: []model.Argument{
+		textArgument("name", "url"), textArgument("what", keyedURL+"Tulip123"),
+	}}
+	if err := n.logs.All[model.LogEvent].Record(t.Context(), device.ID, []model.Event{old}, nil); err != nil {
+		t.Fatal(err)
+	}
+
+	for where, want := range map[string]int{`fields.what.contains("Tulip")`: 0, `!fields.what.contains("Tulip")`: 1} {
+		filter := &apiv1.EventFilter{Path: "/devices/api", Where: `message == "of an earlier release" && ` + where}
+		found, err := n.eventsAPI(n.token).Search(t.Context(), &apiv1.SearchRequest{Filter: filter})
+		if err != nil || len(found.GetEvents()) != want {
+			t.Errorf("%s finds %d events, %v", where, len(found.GetEvents()), err)
+		}
+	}
+}
+
 func TestNoWayOfWritingStoresAMask(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -78,6 +102,7 @@ func TestNoWayOfWritingStoresAMask(t *testing.T) {
 	for root, n := range map[string]*running{"": site, "/site": hq} {
 		device, refusal := root+"/devices/api", "in place of a secret"
 		n.ok(n.token, "set "+device+":url", masked)
+		n.refuses(refusal, n.token, "set "+device+":url", keyedURL+"%7Emasked%7E")
 		stored("a set", "first")
 		(&linkedNode{Node: n.Node, t: t}).must(router.Request{Op: controller.OpApply, Edits: []router.Edit{
 			{Op: controller.OpSet, Path: model.MustPath(device), Settings: []model.Argument{textArgument("url", masked), textArgument("body_contains", root+"a")}},

@@ -65,3 +65,16 @@ func FieldValue(e *model.KeptEvent, field *model.Argument) model.Value {
 	}
 	return model.String(audit.WithoutSecrets(name, field.Value.Text()))
 }
+
+// WithoutSecrets returns an event whose fields are as FieldValue gives them. It does not change e.
+func WithoutSecrets(e *model.KeptEvent) *model.KeptEvent {
+	if e.Name != EventAct {
+		return e
+	}
+	masked := *e
+	masked.Fields = slices.Clone(e.Fields)
+	for i := range e.Fields {
+		masked.Fields[i].Value = FieldValue(e, &e.Fields[i])
+	}
+	return &masked
+}

@@ -90,7 +90,7 @@ func (f *Filter) Holds(e *model.KeptEvent) bool {
 	if f.Blind {
 		shown = router.Unreferred
 	}
-	subject := &condition.Subject{KeptEvent: e, Shown: shown}
+	subject := &condition.Subject{KeptEvent: eventrecorder.WithoutSecrets(e), Shown: shown}
 	return slices.ContainsFunc(f.pathsOf(e), func(path string) bool {
 		subject.Path = strings.TrimPrefix(path, GoneContext)
 		return f.Where.Holds(subject)

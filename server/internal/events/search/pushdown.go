@@ -6,6 +6,7 @@ import (
 	"banyan/internal/condition"
 	"banyan/model"
 	"banyan/server/internal/core/router"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/store/eventlog"
 )
 
@@ -24,7 +25,7 @@ func pushdown(source, name string, where *condition.Condition, blind bool) event
 	p.Exact = blind || !p.Fields
 	p.Test = func(e *model.KeptEvent) bool {
 		// References also depend on the caller, so events that have them are left to EventSight.
-		return !p.Exact && slices.ContainsFunc(e.Fields, refers) || where.Holds(&condition.Subject{KeptEvent: e, Shown: router.Unreferred})
+		return !p.Exact && slices.ContainsFunc(e.Fields, refers) || where.Holds(&condition.Subject{KeptEvent: eventrecorder.WithoutSecrets(e), Shown: router.Unreferred})
 	}
 	return p
 }

@@ -8,6 +8,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/timeseries/history/archive"
 	"banyan/server/internal/timeseries/history/transfer"
 	to "banyan/server/internal/workflows/sinks/destination"
@@ -50,7 +51,7 @@ func eventID(e *model.KeptEvent, log model.Log) model.Value {
 // eventRecord converts an event. shown masks the references to contexts that the author may not see.
 func eventRecord(e *model.KeptEvent, log model.Log, at eventOrigin, shown func(model.Value) model.Value) to.Record {
 	fields := []byte{'{'}
-	for i, f := range e.Fields {
+	for i, f := range eventrecorder.WithoutSecrets(e).Fields {
 		if i > 0 {
 			fields = append(fields, ',')
 		}

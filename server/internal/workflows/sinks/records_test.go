@@ -1,6 +1,7 @@
 package sinks
 
 import (
+	"strings"
 	"testing"
 
 	"banyan/model"
@@ -13,5 +14,16 @@ func TestTransitionsThatSetASeverityCarryIt(t *testing.T) {
 		if got := alertRecord(&event, eventOrigin{}).Values[severityColumn].AppendJSON(nil); string(got) != want {
 			t.Errorf("%s has the severity %s, want %s", name, got, want)
 		}
+	}
+}
+
+func TestActionOfAnEarlierReleaseIsSentWithoutItsSecret(t *testing.T) {
+	const fieldsColumn = 9
+	event := model.KeptEvent{Event: model.Event{Name: "act", Fields: []model.Argument{
+		{Name: "name", Value: model.String("url")}, {Name: "what", Value: model.String("http://h/?api_key=Tulip123")},
+	}}}
+	record := eventRecord(&event, model.LogEvent, eventOrigin{}, func(v model.Value) model.Value { return v })
+	if got := record.Values[fieldsColumn].Text(); !strings.Contains(got, "api_key=~masked~") {
+		t.Errorf("the fields are %s", got)
 	}
 }
