@@ -92,6 +92,13 @@ func TestHeavyLDAPTokensFollowTheAccount(t *testing.T) {
 		t.Errorf("the users are %s", listed)
 	}
 
+	// Whoever moves to another group has its role without signing in.
+	d.setMembers("ops", "locked", "dismissed", "demoted")
+	n.pass(time.Hour)
+	d.setMembers("staff", "locked", "dismissed")
+	n.pass(time.Hour)
+	n.until("/users/demoted:roles", "operators")
+
 	// The directory enables only those whom it has disabled.
 	n.ok(n.token, "set /users/dismissed:enabled", "false")
 	d.set(dnOf("locked"), "pwdAccountLockedTime")

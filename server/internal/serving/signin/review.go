@@ -55,7 +55,8 @@ func allUnknown(answers []answer) (count int) {
 	return count
 }
 
-// follow makes a user follow a definite answer. Only a sign-in adds a role, except for a user who returns.
+// follow makes a user follow a definite answer. Only a sign-in adds a role, except for a user who returns
+// or who loses another: without the new role, whoever moves to another group would no longer be paged.
 // A role that no group gives, and that the provider never gave, is an administrator's and stays.
 func (s *SSO) follow(ctx context.Context, provider *tree.Context, a *answer) error {
 	external := s.cfg.Auth.External
@@ -71,6 +72,9 @@ func (s *SSO) follow(ctx context.Context, provider *tree.Context, a *answer) err
 		isProviders := slices.Contains(mapped, role) || slices.Contains(a.who.Given, role)
 		return isProviders && !slices.Contains(a.roles, role)
 	})
+	if len(kept) < len(a.who.Roles) {
+		kept = slices.Concat(a.roles, slices.DeleteFunc(kept, func(role string) bool { return slices.Contains(a.roles, role) }))
+	}
 	return external.Confirm(ctx, a.who, a.roles, kept)
 }
 
