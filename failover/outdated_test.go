@@ -28,6 +28,7 @@ func TestMemberThatKnowsOfLostWritesElectsNoLeaderWithoutThem(t *testing.T) {
 	g.start(m[2])
 	g.transferTo(m[0])
 	m[0].cutFrom.Store(m[1])
+	m[2].cutFrom.Store(m[1]) // in case a slow heartbeat makes it the leader; m1 asks for the reports itself
 	check(t, m[1].stop())
 	g.write(0, 3)
 	g.start(m[1])
@@ -40,6 +41,7 @@ func TestMemberThatKnowsOfLostWritesElectsNoLeaderWithoutThem(t *testing.T) {
 
 	check(t, errors.Join(m[2].stop(), m[0].stop()))
 	copyDir(t, snapshot, m[2].dir)
+	m[2].cutFrom.Store(nil)
 	before := g.terms.Load()
 	g.start(m[2])
 	time.Sleep(10 * failover.DefaultTimeout)
