@@ -9,6 +9,7 @@ import { mayAddProbe, mayInviteAt } from '../network/probes';
 import ProbeWizard from '../network/ProbeWizard.svelte';
 import { addProvider } from '../signin/providers';
 import DisplayDialog from './DisplayDialog.svelte';
+import LeaverDialog from './LeaverDialog.svelte';
 import { add, SECTIONS, type SectionId } from './sections';
 import TenantDialog from './tenants/TenantDialog.svelte';
 import TokenDialog from './TokenDialog.svelte';
@@ -59,9 +60,9 @@ export function buttonsOf(id: SectionId, site: string, remote: string[]): Button
       return [adding('token', () => openDialog(TokenDialog, {}))];
     case 'leavers':
       return [
-        calling('Hand over…', '/system', 'hand_over_authored'),
-        calling('Mark as reviewed…', '/system', 'review_authored'),
-        calling('Stop everything…', '/system', 'stop_authored'),
+        { label: 'Hand over…', run: () => openDialog(LeaverDialog, { step: 'hand_over_authored' }) },
+        { label: 'Mark as reviewed…', run: () => openDialog(LeaverDialog, { step: 'review_authored' }) },
+        { label: 'Stop everything…', run: () => openDialog(LeaverDialog, { step: 'stop_authored' }) },
       ];
     case 'displays':
       return [adding('display', () => openDialog(DisplayDialog, {}))];

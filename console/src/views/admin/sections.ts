@@ -210,7 +210,7 @@ const ALL = {
   ),
   'sign-in': administered('Sign-in', 'Single sign-on providers, and who uses two-factor authentication.'),
   tokens: administered('API tokens', 'Credentials for programs. A token acts as its user, or with less.', '/users'),
-  leavers: administered('Leavers', 'What users have saved who have left or lost a role, and where it sends.'),
+  leavers: administered('Leavers', 'The definitions of users who have left or lost a role, and where they send.'),
   audit: administered('Audit log', 'Who changed what, and what was refused.'),
   history: folder(
     'Storage of history',

@@ -10,7 +10,7 @@
 {#if alert.limit}<dt>Limit</dt>
   <dd><code>{alert.limit}</code></dd>{/if}
 {#if alert.description}<dt>Description</dt>
-  <dd>{alert.description}</dd>{/if}
+  <dd class="wrap">{alert.description}</dd>{/if}
 {#if alert.runbook}<dt>Runbook</dt>
   <dd>
     {#if /^https?:\/\/\S+$/.test(alert.runbook)}
