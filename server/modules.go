@@ -198,7 +198,7 @@ func (n *Node) allModules() []controller.Module {
 		desks.Module(desks.Config{Env: n.env(), Decider: n.router.Decider, Incidents: incidentService, Console: notifier.ConsoleURL}),
 		pagerduty.Module(pagerduty.Config{Env: n.env(), Router: n.router, Alerts: n.alerts, Shared: notifier.SharedIncidents}),
 		dashboards.Module(dashboards.Config{CheckQuery: n.query.Check}),
-		queues.Module(n.env()),
+		queues.Module(n.env(), n.router.Decider),
 		n.status.Module(),
 		n.tasks.Module(),
 		n.fleet.Module(),

@@ -107,6 +107,40 @@ func TestDismissalStopsTheChannelsThatTheUserHasSet(t *testing.T) {
 	})
 }
 
+func TestStopDoesNotVouchForAnUnreachableSite(t *testing.T) {
+	needs.Time(t)
+	withRota(t, []string{"channel=/channels/push"}, func(n *alertNetwork, _ *toldReceiver) {
+		n.set("berlin", "/exports/hq:right", "configure")
+		n.set("hq", "/users/operator:rules", "pattern,right\n/**,configure")
+		time.Sleep(15 * time.Second)
+		n.create("operator@hq", "/sites/berlin/alerts/wet", "alert", "watch=/devices/*:setpoint", "when=value > 80")
+		n.must(n.Kill("berlin"))
+		time.Sleep(time.Minute)
+
+		n.contains("the answer", n.authored("hq", "stop", "operator"), "it may run until its site reconnects")
+		time.Sleep(5 * time.Second)
+		n.contains("the alert", n.leaverAlert("hq"), "/sites/berlin/alerts/wet: stopped (unconfirmed")
+		n.must(n.Restart("berlin"))
+		time.Sleep(3 * time.Minute)
+		n.contains("the alert", n.leaverAlert("hq"), "/sites/berlin/alerts/wet: stopped.")
+	})
+}
+
+func TestRouteWhoseStepsRunNoActionGoesOnWhole(t *testing.T) {
+	needs.Time(t)
+	withRota(t, []string{"channel=/channels/push"}, func(n *alertNetwork, _ *toldReceiver) {
+		n.set("berlin", "/users/outsider:rules", "pattern,right\n/**,configure")
+		n.create("outsider@berlin", "/routes/late", "route", "channel=/channels/push", "escalate=30m /rotas/ops")
+		n.set("berlin", "/users/outsider:enabled", "false")
+		time.Sleep(5 * time.Second)
+		n.contains("the alert", n.leaverAlert("berlin"), "/routes/late: goes on, and sends to")
+
+		n.defineHot("berlin", "on_escalate=set {path}:setpoint 7")
+		time.Sleep(time.Minute)
+		n.contains("the alert", n.leaverAlert("berlin"), "/routes/late: goes on without its actions")
+	})
+}
+
 func TestStoppedDefinitionIsAnAlertWhereverItIs(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

@@ -2,6 +2,7 @@ package access
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"banyan/cmd/banyan/internal/cli"
@@ -87,7 +88,9 @@ func newStop(c *cli.Invocation) *cobra.Command {
 		Short: "Disable a user and stop all that they have saved",
 		Long: `Disable a user after a dismissal or the theft of the account, and stop all that they have
 saved, including alert definitions, routes and the channels whose addresses they have set.
-Enabling the user again does not restart those; "banyan users hand-over" does.`,
+Enabling the user again does not restart those; "banyan users hand-over" does.
+It lists what it has not ended: the users, passwords, tokens and invitations that the user
+has issued to others, and definitions at sites that are unreachable.`,
 		Example: "  banyan users stop mallory\n  banyan users stop alice --token 4f1c2a9e0b7d",
 		Args:    cobra.ExactArgs(1),
 		RunE: c.Connected(func(ctx context.Context, client *cli.Client, args []string) error {
@@ -111,6 +114,9 @@ func callForDefinitions(ctx context.Context, c *cli.Invocation, client *cli.Clie
 		err = c.PrintResults(at, answer)
 	} else {
 		err = c.Printf("definitions %s: %s\n", done, cli.Result(answer, "definitions"))
+	}
+	if remaining := cli.TableOf(answer, "remaining"); err == nil && !c.JSON && len(remaining.Rows) > 0 {
+		err = errors.Join(c.Printf("not ended by this, so check them:\n"), remaining.Print("path", "reason").Write(c.Out))
 	}
 	refused := cli.TableOf(answer, "refused")
 	if err != nil || len(refused.Rows) == 0 {

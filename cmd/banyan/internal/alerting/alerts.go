@@ -158,6 +158,12 @@ func printAlert(c *cli.Invocation, found *apiv1.GetAlertResponse) error {
 			t.Add(row[0], row[1])
 		}
 	}
+	heading := "description"
+	for line := range strings.Lines(a.GetDescription()) {
+		t.Add(heading, strings.TrimSpace(line))
+		heading = ""
+	}
+
 	timeline := &cli.Table{}
 	timeline.Add("TIME", "WHAT", "WHO", "VIA", "TEXT")
 	for _, e := range found.GetTimeline() {

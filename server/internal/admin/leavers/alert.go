@@ -43,8 +43,8 @@ func (s *Service) run(ctx context.Context) error {
 			wait := rescanOtherwise
 			if open, err := s.updateAlerts(ctx); err != nil { // the definition is disabled, or the disk is full
 				wait, head = rescanWhileOpen, 0
-			} else if open {
-				wait = rescanWhileOpen
+			} else if open { // a site can reconnect, or a display get a new link, without a change of the tree
+				wait, head = rescanWhileOpen, 0
 			}
 			rescan = time.Now().Add(wait)
 		}
@@ -151,7 +151,7 @@ func (r *report) alert() alerts.External {
 
 	a.Message = fmt.Sprintf(headlines[r.entries[0].ending]+": review their definitions, of which %d stopped wholly or in part and %d went on", r.user, stopped, len(r.entries)-stopped)
 	a.Description = strings.Join(append(lines,
-		"`banyan users leavers "+r.user+"` lists all. Hand them to a successor with `banyan users hand-over`, or accept them with `banyan users review`."), "\n")
+		"Hand them to a successor or accept them, under Settings › Leavers. This command lists all: banyan users leavers "+r.user), "\n")
 	return a
 }
 
@@ -169,7 +169,7 @@ func (e entry) line() (text string, named []model.Path) {
 		destinations = append(destinations, "an address that they chose")
 	}
 
-	text = e.Path.String() + ": " + e.outcome.String()
+	text = e.Path.String() + ": " + e.describe(e.outcome)
 	switch {
 	case e.outcome != stops && len(destinations) > 0:
 		return text + ", and sends to " + strings.Join(destinations, ", ") + ".", named

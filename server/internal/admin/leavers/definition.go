@@ -23,8 +23,11 @@ type definition struct {
 	author access.Principal // as this node knows them, without the scope
 	ending runas.Ending
 
-	root     model.Path // of its owner's tree
-	outdated bool       // its owner, or a node on the way, keeps no rights
+	root        model.Path // of its owner's tree
+	outdated    bool       // its owner, or a node on the way, keeps no rights
+	unreachable bool       // its owner may not have heard that the tenure has ended
+	// escalatesActions means that it is a route whose steps may run the on_escalate of an alert definition.
+	escalatesActions bool
 }
 
 // effect is what becomes of a definition whose author's tenure has ended. The worst is first.
@@ -45,6 +48,7 @@ func (e effect) String() string {
 func (s *Service) definitions(decider *access.Decider, wanted func(*definition) bool) (all []*definition) {
 	var found []tree.Context
 	hasAuthor, seen := map[*model.Schema]bool{}, map[model.ContextID]bool{}
+	actsOnEscalation := map[model.NodeID]bool{}
 	s.Tree.Walk(model.Root, nil, func(c *tree.Context) bool {
 		has, known := hasAuthor[c.Schema]
 		if !known {
@@ -53,16 +57,21 @@ func (s *Service) definitions(decider *access.Decider, wanted func(*definition) 
 		}
 		if has && !seen[c.ID] && c.SettingNamed(runas.SettingPrincipal).Text() != "" {
 			found, seen[c.ID] = append(found, *c), true
+			if c.SettingNamed("on_escalate").Text() != "" {
+				actsOnEscalation[c.ID.Node] = true
+			}
 		}
 		return true
 	})
 
 	for _, c := range found {
 		if d := s.definitionOf(decider, c); d != nil && wanted(d) {
+			d.escalatesActions = actsOnEscalation[c.ID.Node] && c.SettingNamed("escalate").Text() != ""
 			s.locate(d)
 			all = append(all, d)
 		}
 	}
+	all = append(all, slices.DeleteFunc(s.displays(), func(d *definition) bool { return !wanted(d) })...)
 	slices.SortFunc(all, func(a, b *definition) int { return cmp.Or(cmp.Compare(a.user, b.user), a.Path.Compare(b.Path)) })
 	return all
 }
@@ -82,6 +91,26 @@ func (s *Service) definitionOf(decider *access.Decider, c tree.Context) *definit
 	}
 	d.ending = runas.EndingOf(decider, d.author.Tenure)
 	return d
+}
+
+const kindDisplay = "display"
+
+// displays returns those with a link. It works only while its issuer is enabled.
+func (s *Service) displays() (all []*definition) {
+	for _, c := range controller.DirectlyBelow(s.Tree, model.MustPath("/displays")) {
+		issuer := s.Variable(c.Path, "issuer").Text()
+		if c.Schema.Kind != kindDisplay || issuer == "" {
+			continue
+		}
+		d := &definition{Context: c, traits: &s.Kinds.Declared(kindDisplay).Traits, user: issuer, author: auth.Principal(issuer, s.Name)}
+		if account, enabled := auth.EnabledUser(s.Tree, issuer); enabled {
+			d.author.Tenure.Account = account.ID
+		} else {
+			d.ending = runas.Left
+		}
+		all = append(all, d)
+	}
+	return all
 }
 
 // isLocal reports whether a context was saved by a user of this node. Beyond the next node, a chain
@@ -105,6 +134,7 @@ func (s *Service) locate(d *definition) {
 	if controller.Own(&d.Context) {
 		return
 	}
+	_, d.unreachable = s.Tree.Staleness(d.Path)
 	for at := d.Path.Parent(); !at.IsRoot(); at = at.Parent() {
 		system, _ := at.Join(controller.SystemPath) // a path that is too long finds nothing
 		here, _ := s.Tree.Lookup(at)
@@ -129,10 +159,18 @@ func (d *definition) effect(decider *access.Decider) effect {
 		return stops
 	case acts:
 		return goesOn
-	case !decider.Keeps(d.author) && !d.isOwnChannel():
+	case !decider.Keeps(d.author) && !d.needsNoRights():
 		return stops
 	}
 	return d.effectOfLeaving()
+}
+
+// describe returns the text for an effect on the definition.
+func (d *definition) describe(e effect) string {
+	if d.unreachable && e < goesOn {
+		return e.String() + " (unconfirmed: its site is unreachable)"
+	}
+	return e.String()
 }
 
 // effectOfLeaving returns the effect if the author keeps their rights, and has no others.
@@ -140,7 +178,7 @@ func (d *definition) effectOfLeaving() effect {
 	switch {
 	case !d.traits.Watches, d.outdated:
 		return stops
-	case d.SettingNamed("escalate").Text() != "":
+	case d.escalatesActions:
 		return losesActions
 	case slices.ContainsFunc(actions, func(name string) bool { return d.SettingNamed(name).Text() != "" }):
 		return losesActions
@@ -148,16 +186,13 @@ func (d *definition) effectOfLeaving() effect {
 	return goesOn
 }
 
-// isOwnChannel reports whether it is a channel of this node, which needs no rights to send.
-func (d *definition) isOwnChannel() bool {
-	return d.traits.Sends == model.SendsNotifications && controller.Own(&d.Context)
-}
+func (d *definition) needsNoRights() bool { return runas.NeedsNoRights(d.traits, &d.Context) }
 
 // The settings that command equipment, that name channels, rotas and users, and that hold addresses.
 var (
 	actions   = []string{"on_raise", "on_clear", "on_escalate"}
 	targets   = []string{"channel", "escalate", "fallback"}
-	addresses = []string{"url", "address", "server", "directory", "to", "rooms"}
+	addresses = []string{"url", "push_url", "address", "server", "directory", "to", "rooms"}
 )
 
 // targets returns the channels, rotas and users to which a definition sends.

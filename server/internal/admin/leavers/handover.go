@@ -28,7 +28,7 @@ const (
 // handOver saves each definition again as the successor. One that is refused stays as it is, so that
 // a site that is unreachable holds up no other.
 func (s *Service) handOver(ctx context.Context, by access.Principal, given controller.Arguments) ([]model.Argument, error) {
-	if _, err := userOf(given); err != nil {
+	if _, err := s.userOf(given); err != nil {
 		return nil, err
 	}
 	decider := s.Router.Decider()
@@ -57,7 +57,7 @@ func (s *Service) handOver(ctx context.Context, by access.Principal, given contr
 	}
 	work.Wait()
 
-	done, refused := 0, &model.Table{Columns: []model.Column{{Name: "path", Type: model.TypeString}, {Name: "reason", Type: model.TypeString}}}
+	done, refused := 0, &model.Table{Columns: pathAndReason}
 	for i, err := range failures {
 		if err == nil {
 			done++
@@ -95,6 +95,9 @@ type reach struct {
 }
 
 func (h *handover) take(ctx context.Context, d *definition) error {
+	if d.Schema.Kind == kindDisplay {
+		return model.Errorf(model.KindUnsupported, "they have seen its link, so issue a new one")
+	}
 	if h.wouldWatchLess(d) {
 		return model.Errorf(model.KindDenied, "%s may not see all the devices that it may watch now", h.successor.Chain.Person.Name)
 	}
@@ -107,6 +110,8 @@ func (h *handover) take(ctx context.Context, d *definition) error {
 	switch {
 	case model.KindOf(err) == model.KindConflict && !isUnchanged: // an assignment that was handed over has taken it already
 		return nil
+	case model.KindOf(err) == model.KindNotFound && !controller.Sees(h.decider, h.successor, &d.Context):
+		return model.Errorf(model.KindDenied, "%s may not see it", h.successor.Chain.Person.Name)
 	case err == nil && done.Mirrored && keepsAuthor:
 		return model.Errorf(model.KindUnsupported, "it gets a new author only if its address is set again")
 	}
@@ -132,7 +137,7 @@ func reasonOf(err error) string {
 // wouldWatchLess reports whether a definition may concern a device that only its present author sees.
 // One whose settings name no paths may concern any.
 func (h *handover) wouldWatchLess(d *definition) bool {
-	if !d.traits.Watches {
+	if !d.traits.Watches || d.needsNoRights() {
 		return false
 	}
 
@@ -151,7 +156,7 @@ func (h *handover) wouldWatchLess(d *definition) bool {
 		}
 		namesPaths = namesPaths || !s.Means.Has(model.HoldsCode)
 	}
-	return !namesPaths && len(lost.Contexts) > 0 && !d.isOwnChannel()
+	return !namesPaths && len(lost.Contexts) > 0
 }
 
 // lostBy returns the devices and their parts that a definition's author sees and the successor does not,

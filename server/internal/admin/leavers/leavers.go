@@ -90,7 +90,10 @@ var SystemFunctions = []model.Function{{
 	Name: functionStop, Right: model.RightAdminister, Local: true, Idempotent: true,
 	Description: "Disables a user, or revokes one token, and stops all that was saved with it, including what watches and pages.",
 	Parameters:  []model.Field{userField, tokenField},
-	Results:     []model.Field{countField},
+	Results: []model.Field{countField, {
+		Name: "remaining", Type: model.TypeTable,
+		Description: "path and reason of up to 1,000 things to check: credentials that the user has issued to others, and definitions at unreachable sites.",
+	}},
 }}
 
 // Calls implements SystemFunctions.
@@ -109,6 +112,8 @@ func (s *Service) Calls() map[string]controller.SystemCall {
 	}
 	return calls
 }
+
+var pathAndReason = []model.Column{{Name: "path", Type: model.TypeString}, {Name: "reason", Type: model.TypeString}}
 
 func count(n int) model.Argument {
 	return model.Argument{Name: countField.Name, Value: model.Int64(int64(n))}

@@ -376,3 +376,42 @@ func TestRightsOfAnAuthorAreThoseOfTheirAccount(t *testing.T) {
 		}
 	})
 }
+
+func TestStopListsTheCredentialsThatTheUserHasIssued(t *testing.T) {
+	inPlant(t, func(p *plant) {
+		p.Admin().Create("/users/mallory", "user", "rules=pattern,right\n/**,administer")
+		p.Admin().Create("/users/bob", "user")
+		mallory := p.As("mallory")
+		mallory.Call("/users/eva:create_token", "name=theirs")
+		mallory.Call("/users/mallory:create_token", "name=own")
+		mallory.Create("/users/second", "user")
+		mallory.Create("/users/gone", "user")
+		mallory.Remove("/users/gone")
+		mallory.Set("/users/bob:password", "correct horse")
+		mallory.Set("/users/bob:enabled", "true")
+
+		var got []string
+		for _, row := range p.must(functionStop, "user=mallory")["remaining"].Table().Rows {
+			reason, _, _ := strings.Cut(row[1].Text(), " at ")
+			got = append(got, row[0].Text()+": "+reason)
+		}
+		want := []string{"/users/bob: they set the password", "/users/second: they created this user", "/users/eva: they issued a token"}
+		if !slices.Equal(got, want) {
+			t.Errorf("it lists %q", got)
+		}
+	})
+}
+
+func TestMistakesInAHandoverAreNamed(t *testing.T) {
+	inPlant(t, func(p *plant) {
+		for _, function := range []string{functionHandOver, functionReview, functionStop} {
+			if _, err := p.call("admin", function, "user=eav"); !strings.Contains(fmt.Sprint(err), "no user of this name") {
+				t.Errorf("%s of a mistyped name: %v", function, err)
+			}
+		}
+		p.AddUser("guest", "/devices/**,view")
+		if refused := p.must(functionHandOver, "user=eva", "to=guest")["refused"].String(); !strings.Contains(refused, "guest may not see it") {
+			t.Errorf("the refusals are %s", refused)
+		}
+	})
+}

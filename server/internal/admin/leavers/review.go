@@ -1,6 +1,7 @@
 package leavers
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -25,7 +26,7 @@ const (
 
 // mark identifies what a review has accepted. Another author, or another ending, needs a new one.
 func (d *definition) mark() string {
-	sum := sha256.Sum256([]byte(string(d.ending) + " " + d.SettingNamed(runas.SettingPrincipal).Text()))
+	sum := sha256.Sum256([]byte(string(d.ending) + " " + cmp.Or(d.SettingNamed(runas.SettingPrincipal).Text(), d.user)))
 	return hex.EncodeToString(sum[:8])
 }
 
@@ -102,7 +103,7 @@ func (s *Service) list(_ context.Context, by access.Principal, given controller.
 	for _, d := range all[from:next] {
 		table.Rows = append(table.Rows, []model.Value{
 			model.String(d.user), model.String(d.Path.String()), model.String(d.Schema.Kind), model.String(string(d.ending)),
-			model.String(d.author.Tenure.Token), model.String(d.effect(decider).String()), model.String(d.destinationsFor(decider, by)), model.Bool(s.isReviewed(d)),
+			model.String(d.author.Tenure.Token), model.String(d.describe(d.effect(decider))), model.String(d.destinationsFor(decider, by)), model.Bool(s.isReviewed(d)),
 		})
 	}
 	if next == len(all) {
@@ -129,7 +130,7 @@ func (d *definition) mayConfigure(decider *access.Decider, who access.Principal)
 
 // review accepts the definitions of a user that the caller could change instead.
 func (s *Service) review(ctx context.Context, by access.Principal, given controller.Arguments) ([]model.Argument, error) {
-	if _, err := userOf(given); err != nil {
+	if _, err := s.userOf(given); err != nil {
 		return nil, err
 	}
 
@@ -143,11 +144,14 @@ func (s *Service) review(ctx context.Context, by access.Principal, given control
 	return []model.Argument{count(len(marks))}, s.storeReviews(ctx, marks)
 }
 
-// userOf returns the path of the argument user, who need not exist.
-func userOf(given controller.Arguments) (model.Path, error) {
-	path, err := controller.UsersPath.Child(given.Text("user", ""))
-	if err != nil {
-		return path, &model.Error{Kind: model.KindInvalid, Detail: "this is not the name of a user", Remedy: "`banyan users leavers` lists them"}
+// userOf returns the path of the argument user, who may have been removed.
+func (s *Service) userOf(given controller.Arguments) (model.Path, error) {
+	name := given.Text("user", "")
+	path, err := controller.UsersPath.Child(name)
+	isTheirs := func(d *definition) bool { return d.user == name } // they may have left in an earlier release
+	_, known := s.Accounts.RulesOf(name)
+	if err != nil || !known && len(s.definitions(s.Router.Decider(), isTheirs)) == 0 {
+		return path, &model.Error{Kind: model.KindInvalid, Detail: "no user of this name is known", Remedy: "`banyan users leavers` lists them"}
 	}
 	return path, nil
 }

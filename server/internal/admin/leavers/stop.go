@@ -13,7 +13,7 @@ import (
 // stop ends the access of a user or a token first, so that nothing new is saved, and then takes the
 // rights from what was saved.
 func (s *Service) stop(ctx context.Context, by access.Principal, given controller.Arguments) ([]model.Argument, error) {
-	user, err := userOf(given)
+	user, err := s.userOf(given)
 	if err != nil {
 		return nil, err
 	}
@@ -40,7 +40,9 @@ func (s *Service) stop(ctx context.Context, by access.Principal, given controlle
 	if err := s.Accounts.Stop(ctx, user.Base(), token); err != nil {
 		return nil, err
 	}
-	return []model.Argument{count(len(s.visibleOf(s.Router.Decider(), by, given)))}, nil
+	stopped := s.visibleOf(s.Router.Decider(), by, given)
+	remaining, err := s.remaining(ctx, by, stopped, user, token)
+	return []model.Argument{count(len(stopped)), {Name: "remaining", Value: model.TableValue(remaining)}}, err
 }
 
 // mayStop refuses a caller who lacks some right that the user has or had, as disabling the user does.

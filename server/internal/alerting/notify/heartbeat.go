@@ -14,6 +14,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/notify/transport"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/runas"
 	"banyan/tree"
 )
 
@@ -30,11 +31,11 @@ var heartbeatSchema = model.Schema{
 	Kind: KindHeartbeat, Description: "Calls an outside service regularly while this node can raise and deliver alerts. That service alarms when the calls stop.",
 	Traits: model.Traits{
 		Status: model.ByServiceState, Sends: model.SendsNotifications, Stops: stopsNotifications,
-		Tenants: model.Refused, Displays: model.ShowsState, Undo: model.Allowed,
+		Tenants: model.Refused, Displays: model.ShowsState, Undo: model.Allowed, Watches: true, Addressed: true,
 	},
 	Form: heartbeatForm,
 	Settings: []model.Setting{
-		address(transport.SettingURL, "", "The http:// or https:// address to post to. Everyone who may view the heartbeat can read it."),
+		address(transport.SettingURL, "", "The http:// or https:// address to post to. Everyone who may view the heartbeat can read it, apart from what looks like a key."),
 		secret(transport.SettingSecretURL, "Instead of url, for an address that is a credential."),
 		secret(transport.SettingHeaders, "Further headers, one Name: value a line."),
 		address(transport.SettingCA, "", "Certificates to trust instead of the system's, as PEM."),
@@ -86,6 +87,9 @@ func (c heartbeats) Check(ctx context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
 		return nil
 	}
+	if err := runas.RefuseGiven(p); err != nil {
+		return err
+	}
 	get, err := c.service.proposed(ctx, p)
 	if err != nil {
 		return err
@@ -112,7 +116,7 @@ func (c heartbeats) Check(ctx context.Context, p *controller.Proposal) error {
 			}
 		}
 	}
-	return nil
+	return runas.SignDestination(p, c.service.cfg.Releases)
 }
 
 // runHeartbeats runs each heartbeat in a goroutine, which it replaces when the settings change.
@@ -193,6 +197,9 @@ func (s *Service) runHeartbeat(ctx context.Context, c *tree.Context) {
 
 // sendHeartbeat calls the outside service if every stage of the alerting pipeline works.
 func (s *Service) sendHeartbeat(ctx context.Context, c *tree.Context) error {
+	if err := runas.Dismissal(s.cfg.Router.Decider(), c); err != nil {
+		return err
+	}
 	get, err := s.settingsOf(ctx, c)
 	if err != nil {
 		return err

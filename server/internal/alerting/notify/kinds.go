@@ -108,7 +108,7 @@ func channelSchema(kind, description string, usesEgress bool, form model.Form, o
 	return model.Schema{
 		Traits: model.Traits{
 			Status: model.ByServiceState, Sends: model.SendsNotifications, Stops: stopsNotifications,
-			Tenants: tenants, Displays: model.ShowsState, Undo: model.Allowed, OverLinks: usesEgress, Watches: true,
+			Tenants: tenants, Displays: model.ShowsState, Undo: model.Allowed, OverLinks: usesEgress, Watches: true, Addressed: true,
 		},
 		Kind: kind, Description: description, Form: slices.Concat(form, channelForm),
 		Settings: slices.Concat(own, []model.Setting{
@@ -131,7 +131,7 @@ func channelSchema(kind, description string, usesEgress bool, form model.Form, o
 	}
 }
 
-// withAuthor adds the settings that a channel needs if it is created over a link.
+// withAuthor adds the settings that name who has set the destination.
 func withAuthor(s model.Schema) model.Schema {
 	s.Settings = slices.Concat(s.Settings, runas.Settings)
 	return s

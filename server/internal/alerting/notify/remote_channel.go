@@ -34,15 +34,14 @@ type reader struct {
 }
 
 // signRemote applies the limits of remote channels to a proposal, whose rights the router has checked.
-// The user who sets its destination over a link becomes its author. So does a local user for a channel
-// that is not remote, only so that their departure lists it and their dismissal stops it.
+// The user who sets its destination over a link becomes its author.
 func (s *Service) signRemote(p *controller.Proposal) error {
 	_, ofTenant := isolation.Above(p.Tree, p.Path)
 	fromAbove := p.By.Link != "" && !ofTenant
 	signs := fromAbove && (p.At == nil || redirects(p))
 	switch {
 	case !signs && runas.LinkOf(p.After) == "":
-		return s.signLocal(p)
+		return runas.SignDestination(p, s.cfg.Releases)
 	case p.After(contact.SettingPersonal).Bool():
 		return invalid.Setting(contact.SettingPersonal, "name the recipients in the channel", "a channel that was created over a link cannot deliver to users")
 	case p.After(pagerduty.SettingURL).Text() != "":
@@ -53,19 +52,8 @@ func (s *Service) signRemote(p *controller.Proposal) error {
 	return runas.Sign(p)
 }
 
-func (s *Service) signLocal(p *controller.Proposal) error {
-	storable := runas.Has(p.Schema) && s.cfg.Releases.CanStore(p.Schema.Kind, runas.SettingPrincipal)
-	if storable && p.By.Link == "" && redirects(p) {
-		return runas.Sign(p)
-	}
-	return nil
-}
-
-// isDismissed reports whether the local user who has set a channel's destination has had all their
-// definitions stopped.
 func (s *Service) isDismissed(c *tree.Context) bool {
-	author, err := runas.Parse(c.SettingNamed(runas.SettingPrincipal).Text())
-	return err == nil && author.Principal.Link == "" && runas.EndingOf(s.cfg.Router.Decider(), author.Principal.Tenure) == runas.Stopped
+	return runas.Dismissal(s.cfg.Router.Decider(), c) != nil
 }
 
 // redirects reports whether a proposal changes where a channel sends, or who can read it on the way.
@@ -79,13 +67,13 @@ func redirects(p *controller.Proposal) bool {
 // readerOf returns the rights that limit what a remote channel may carry, or an error if it has
 // stopped. It returns nil for any other channel.
 func (s *Service) readerOf(c *tree.Context) (*reader, error) {
-	if s.isDismissed(c) {
-		return nil, model.Errorf(model.KindDenied, "it was stopped with all that its author has saved; set its address again to become its author")
+	if err := runas.Dismissal(s.cfg.Router.Decider(), c); err != nil {
+		return nil, err
 	}
 
 	author, err := runas.ParseWatcher(c.SettingNamed(runas.SettingPrincipal).Text())
-	if err != nil || author.Principal.Link == "" {
-		return nil, nil //nolint:nilnil,nilerr // it has no author, or a local one
+	if err != nil || runas.LinkOf(c.SettingNamed) == "" {
+		return nil, nil //nolint:nilnil,nilerr // it is not remote
 	}
 
 	decider, decision := s.cfg.Router.Decider().ForChannel(author.Principal, c.Path, c.Schema.Kind)

@@ -84,8 +84,8 @@ func (s *Service) Module() controller.Module {
 		Name: "notify",
 		Kinds: []controller.Declaration{
 			{Schema: pagerduty.Extend(webhookSchema), Kind: channel}, {Schema: withAuthor(emailSchema), Kind: channel},
-			{Schema: withAuthor(alertmanagerSchema), Kind: channel}, {Schema: xmppSchema, Kind: channel},
-			{Schema: heartbeatSchema, Kind: controller.Kind{Controller: heartbeats{service: s}, Folder: channelsPath}},
+			{Schema: withAuthor(alertmanagerSchema), Kind: channel}, {Schema: withAuthor(xmppSchema), Kind: channel},
+			{Schema: withAuthor(heartbeatSchema), Kind: controller.Kind{Controller: heartbeats{service: s}, Folder: channelsPath, Implied: runas.Implied}},
 			{
 				Schema: routeSchema,
 				Kind:   controller.Kind{Controller: routes{service: s}, Folder: routesPath, Implied: impliedOfRoute, Shows: map[string]bool{functionCheck: true, functionTest: true}},

@@ -47,7 +47,8 @@ func (r *Remote) review(_ context.Context, by access.Principal) (found []doctor.
 	const hint = "check what it does; then upgrade the nodes on the way, and save it again to become its author"
 	decider := r.cfg.Decider()
 	for _, d := range r.definitions() {
-		if !decider.KnowsRules(d.author) && controller.Sees(decider, by, &d.Context) {
+		usesRights := LinkOf(d.SettingNamed) != ""
+		if usesRights && !decider.KnowsRules(d.author) && controller.Sees(decider, by, &d.Context) {
 			found = append(found, doctor.Found("authors", doctor.Warning, hint,
 				"%s was saved through an older release, and has the export's rights instead of those of %s", d.Path, d.author.Chain.Person))
 		}
@@ -55,18 +56,14 @@ func (r *Remote) review(_ context.Context, by access.Principal) (found []doctor.
 	return append(found, r.orphans(decider, by)...)
 }
 
-// isOwnChannel reports whether a context is a channel that sends regardless of its author's rights.
-func (r *Remote) isOwnChannel(c *tree.Context, a *Author) bool {
-	return a.Principal.Link == "" && r.cfg.Kinds.Declared(c.Schema.Kind).Traits.Sends == model.SendsNotifications
-}
-
 // orphans lists the definitions that have stopped because their author is gone or may no longer see
 // them.
 func (r *Remote) orphans(decider *access.Decider, by access.Principal) (found []doctor.Finding) {
 	for _, c := range r.authored() {
 		idle := c.Schema.Kind == access.KindMaintenance || c.Schema.Kind == kindRoute || disabled(&c) // those two have checks of their own
+		cannotStop := idle || NeedsNoRights(&r.cfg.Kinds.Declared(c.Schema.Kind).Traits, &c)
 		a, err := AuthorOf(r.cfg.Kinds, &c)
-		if err != nil || idle || r.isOwnChannel(&c, a) || !controller.Sees(decider, by, &c) {
+		if err != nil || cannotStop || !controller.Sees(decider, by, &c) {
 			continue
 		}
 		if !a.Present(r.cfg.Tree, decider, c.Path, c.Schema.Kind) {

@@ -33,8 +33,9 @@ var Settings = []model.Setting{
 
 // Author is the user with whose rights a definition reads and acts.
 type Author struct {
-	Principal access.Principal
-	key       string
+	Principal   access.Principal
+	key         string
+	onlyAddress bool
 }
 
 // stored is the form of an author in the setting principal.
@@ -46,6 +47,8 @@ type stored struct {
 	Account model.ContextID `json:"account,omitzero"` // of a local user, so that a new user of the same name inherits nothing
 	Author  string          `json:"author,omitempty"`
 	Tenure  access.Tenure   `json:"tenure,omitzero"` // of a local user, without the account
+	// OnlyAddress means that a user of another node has only set the destination, as in a tenant's channel.
+	OnlyAddress bool `json:"only_address,omitempty"`
 	// Confined is where earlier releases stored Link for some authors. It is only read.
 	Confined string `json:"confined,omitempty"`
 }
@@ -108,12 +111,15 @@ func RefuseGiven(p *controller.Proposal) error {
 
 // Sign records the proposer as the author.
 func Sign(p *controller.Proposal) error {
-	s := storedOf(signed(p.Tree, p.Rights, p.By))
+	storedOf(signed(p.Tree, p.Rights, p.By)).signInto(p)
+	return nil
+}
+
+func (s stored) signInto(p *controller.Proposal) {
 	p.Settings = slices.DeleteFunc(p.Settings, func(a model.Argument) bool { return Implied(nil, a.Name) }) // from an earlier call
 	p.Settings = append(p.Settings,
 		model.Argument{Name: SettingAuthor, Value: model.String(p.By.Chain.String())},
 		model.Argument{Name: SettingPrincipal, Value: model.String(s.encode())})
-	return nil
 }
 
 // SignKept makes the user who edits a definition its author, if it runs with kept rights. Those
@@ -121,8 +127,7 @@ func Sign(p *controller.Proposal) error {
 func SignKept(p *controller.Proposal, traits *model.Traits) error {
 	onlyDisables := len(p.Settings) == 1 && p.Settings[0].Name == settingEnabled && !p.After(settingEnabled).Bool()
 	isEdit := p.At != nil && len(p.Settings) > 0 && !onlyDisables
-	isChannel := traits.Sends == model.SendsNotifications // only the user who sets its address is its author
-	if !traits.Watches || isChannel || !isEdit {
+	if !traits.Watches || traits.Addressed || !isEdit {
 		return nil
 	}
 
@@ -141,7 +146,7 @@ func Parse(text string) (*Author, error) {
 		return nil, err
 	}
 	sum := sha256.Sum256([]byte(text))
-	a := &Author{access.Principal{Chain: s.Chain, Link: cmp.Or(s.Link, s.Confined), Author: s.Author, Tenure: s.Tenure}, hex.EncodeToString(sum[:16])}
+	a := &Author{access.Principal{Chain: s.Chain, Link: cmp.Or(s.Link, s.Confined), Author: s.Author, Tenure: s.Tenure}, hex.EncodeToString(sum[:16]), s.OnlyAddress}
 	if a.Principal.Link == "" {
 		a.Principal.Tenure.Account = s.Account
 	}
@@ -177,10 +182,10 @@ func (a *Author) Acting() *Author {
 }
 
 // LinkOf returns the link over which the author of a context came, given its settings. It is empty
-// for a local author, and for none.
+// for a local author, for one who has only set the destination, and for none.
 func LinkOf(setting func(name string) model.Value) string {
 	a, err := Parse(setting(SettingPrincipal).Text())
-	if err != nil {
+	if err != nil || a.onlyAddress {
 		return ""
 	}
 	return a.Principal.Link

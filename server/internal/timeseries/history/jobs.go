@@ -10,6 +10,7 @@ import (
 	"banyan/internal/doctor"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/runas"
 	"banyan/server/internal/timeseries/history/remotewrite"
 	"banyan/server/internal/timeseries/history/transfer"
 	"banyan/tree"
@@ -158,6 +159,10 @@ func (h *History) runJob(ctx context.Context, c *tree.Context, resync bool) {
 	// caughtUp answers a request from CatchUp, once a round has left nothing more to do.
 	caughtUp := func() {}
 	for ctx.Err() == nil {
+		if err := runas.Dismissal(h.cfg.Router.Decider(), c); err != nil {
+			h.publish(c, model.String(stateFailing), model.String(err.Error()))
+			break
+		}
 		done, err := job.Round(ctx)
 		if ctx.Err() != nil {
 			break

@@ -9,6 +9,8 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
+	"banyan/server/internal/core/runas"
 	"banyan/server/internal/timeseries/history/remotewrite"
 	"banyan/tree"
 )
@@ -29,11 +31,11 @@ var remoteWriteSchema = func() model.Schema {
 		settings[i].Right = model.RightAdminister
 	}
 	return model.Schema{
-		Kind: kindRemoteWrite, Settings: settings, Variables: slices.Concat(jobVariables, senderVariables),
+		Kind: kindRemoteWrite, Settings: slices.Concat(settings, runas.Settings), Variables: slices.Concat(jobVariables, senderVariables),
 		Description: "Sends the recorded numbers of own and mounted variables to a store that accepts Prometheus remote write.",
 		Traits: model.Traits{
 			Status: model.ByServiceState, Sends: model.SendsData, Stops: "history is no longer sent by it",
-			Tenants: model.Refused, Displays: model.ShowsState, Undo: model.Allowed,
+			Tenants: model.Refused, Displays: model.ShowsState, Undo: model.Allowed, Watches: true, Addressed: true,
 		},
 		Form: remoteWriteForm,
 	}
@@ -51,11 +53,14 @@ func clientOf(setting func(string) model.Value) (*remotewrite.Client, error) {
 	})
 }
 
-type remoteWriteController struct{ controller.Passive }
+type remoteWriteController struct {
+	controller.Passive
+	releases *releases.Node
+}
 
 // Check requires the right to view everything, because the node reads for a remote-write without
 // checking rights.
-func (remoteWriteController) Check(_ context.Context, p *controller.Proposal) error {
+func (c remoteWriteController) Check(_ context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
 		return nil
 	}
@@ -64,7 +69,10 @@ func (remoteWriteController) Check(_ context.Context, p *controller.Proposal) er
 	}
 	_, badOption := jobOptionsOf(p.After)
 	_, badClient := clientOf(p.After)
-	return cmp.Or(checkPlace(p), badOption, badClient)
+	if err := cmp.Or(checkPlace(p), runas.RefuseGiven(p), badOption, badClient); err != nil {
+		return err
+	}
+	return runas.SignDestination(p, c.releases)
 }
 
 // clientFor makes the client of a remote-write, with its secrets.

@@ -4,9 +4,11 @@ import (
 	"context"
 	"time"
 
+	"banyan/access"
 	"banyan/internal/backoff"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/runas"
 	"banyan/server/internal/workflows/queues/fifo"
 	"banyan/tree"
 )
@@ -20,7 +22,7 @@ var (
 )
 
 // push is a consumer that posts messages to push_url, one at a time, until ctx ends.
-func (q *queue) push(ctx context.Context) {
+func (q *queue) push(ctx context.Context, decider func() *access.Decider) {
 	for ctx.Err() == nil {
 		configured := q.configured.Next()
 		var retry <-chan time.Time
@@ -31,7 +33,7 @@ func (q *queue) push(ctx context.Context) {
 		case t == nil:
 			q.report("")
 		default:
-			q.pushTo(ctx, t, configured)
+			q.pushTo(ctx, t, decider, configured)
 			t.client.CloseIdleConnections()
 		}
 		select {
@@ -59,14 +61,24 @@ func (q *queue) target(ctx context.Context, c *tree.Context) (_ *target, err err
 	return newTarget(func(name string) model.Value { return values[name] })
 }
 
-// pushTo pushes until the settings change or ctx ends.
-func (q *queue) pushTo(ctx context.Context, t *target, configured <-chan struct{}) {
+// pushTo pushes until the settings change or ctx ends. After a dismissal of the user who has set the
+// address, messages stay in the queue.
+func (q *queue) pushTo(ctx context.Context, t *target, decider func() *access.Decider, configured <-chan struct{}) {
+	var judged *access.Decider
 	for outages := 0; ; {
 		select {
 		case <-configured:
 			return
 		default:
 		}
+		if current := decider(); current != judged {
+			judged = current
+			if err := runas.Dismissal(current, q.context.Load()); err != nil {
+				q.report(err.Error())
+				return
+			}
+		}
+
 		available := q.available.Next()
 		resume := (<-chan time.Time)(nil)
 		switch found, refused := q.pushOne(ctx, t); {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/core/runas"
 	"banyan/server/internal/workflows/queues/fifo"
 	"banyan/tree"
 )
@@ -81,7 +82,7 @@ var schema = model.Schema{
 	Kind: Kind, Description: "A durable first-in, first-out queue of text messages.",
 	Traits: model.Traits{
 		Status: model.ByServiceState, Sends: model.SendsData, Stops: "the messages in it are deleted",
-		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed, Quoting: []string{"detail"},
+		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed, Quoting: []string{"detail"}, Watches: true, Addressed: true,
 	},
 	Form: model.Form{
 		{Setting: "max_attempts", Basic: true},
@@ -93,7 +94,7 @@ var schema = model.Schema{
 		{Setting: "push_headers", Syntax: model.SyntaxLines},
 		{Setting: "push_ca", Syntax: model.SyntaxLines},
 	},
-	Settings: []model.Setting{
+	Settings: append([]model.Setting{
 		model.Option(settingReserveTimeout, model.Plain, model.Duration(30*time.Second), "How long a taken message stays reserved before it is delivered again, 100ms to 12h."),
 		model.Option(settingMaxAttempts, model.Plain, model.Int64(10), "After this many failed deliveries a message becomes a dead letter. 0 is unlimited."),
 		model.Option(settingOrdered, model.Plain, model.Bool(false), "If true, no message is delivered while an earlier one is reserved or delayed."),
@@ -106,7 +107,7 @@ var schema = model.Schema{
 		destination(settingPushSigningKey, true, "Signs each push with HMAC-SHA256, as the Standard Webhooks specification describes."),
 		destination(settingPushCA, false, "Certificates to trust instead of the system's, as PEM."),
 		model.Option(settingPushTimeout, model.Plain, model.Duration(10*time.Second), "How long one push may take, 100ms to 5m."),
-	},
+	}, runas.Settings...),
 	// In the order of queue.variableValues.
 	Variables: []model.Variable{
 		{Name: "depth", Type: model.TypeInt64, Description: "Messages that are ready, delayed or reserved."},

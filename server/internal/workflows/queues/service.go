@@ -9,8 +9,10 @@ import (
 	"sync"
 	"time"
 
+	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/runas"
 	"banyan/tree"
 )
 
@@ -23,8 +25,9 @@ const (
 // service is the controller of all queues.
 type service struct {
 	controller.Passive
-	env  controller.Env
-	wake chan struct{}
+	env     controller.Env
+	decider func() *access.Decider
+	wake    chan struct{}
 
 	mu      sync.Mutex // guards the rest
 	queues  map[model.ContextID]*queue
@@ -32,13 +35,13 @@ type service struct {
 }
 
 // Module registers the kind and its folder.
-func Module(env controller.Env) controller.Module {
+func Module(env controller.Env, decider func() *access.Decider) controller.Module {
 	env.Log = env.Log.Named("queues")
-	s := &service{env: env, wake: make(chan struct{}, 1), queues: map[model.ContextID]*queue{}, waiting: map[string]int{}}
+	s := &service{env: env, decider: decider, wake: make(chan struct{}, 1), queues: map[model.ContextID]*queue{}, waiting: map[string]int{}}
 	root := model.MustPath("/queues")
 	return controller.Module{
 		Name:    "queues",
-		Kinds:   []controller.Declaration{{Schema: schema, Kind: controller.Kind{Controller: s, Folder: root, Shows: unaudited}}},
+		Kinds:   []controller.Declaration{{Schema: schema, Kind: controller.Kind{Controller: s, Folder: root, Shows: unaudited, Implied: runas.Implied}}},
 		Roots:   []controller.Root{{Path: root, Label: "Queues"}},
 		Observe: s.observe,
 		Tasks:   []controller.Task{{Name: "queues", Run: s.run}},
@@ -66,10 +69,14 @@ func (s *service) Check(_ context.Context, p *controller.Proposal) error {
 		}
 		return p.After(name)
 	})
-	return cmp.Or(err,
+	err = cmp.Or(err, runas.RefuseGiven(p),
 		duration(settingReserveTimeout, minReservation, maxReservation), duration(settingDedupWindow, time.Second, 7*24*time.Hour),
 		duration(settingPushTimeout, 100*time.Millisecond, 5*time.Minute),
 		number(settingMaxAttempts, 0, 1_000_000), number(settingMaxMessages, 1, 1_000_000), number(settingMaxBytes, 1, 4<<30))
+	if err != nil {
+		return err
+	}
+	return runas.SignDestination(p, s.env.Releases)
 }
 
 func (s *service) observe(changed []tree.Context, removed []tree.Tombstone) {
@@ -122,7 +129,7 @@ func (s *service) run(ctx context.Context) error {
 				queueCtx, stop := context.WithCancel(ctx)
 				running[id] = stop
 				workers.Go(func() { q.run(queueCtx) })
-				workers.Go(func() { q.push(queueCtx) })
+				workers.Go(func() { q.push(queueCtx, s.decider) })
 			}
 		}
 		s.mu.Unlock()

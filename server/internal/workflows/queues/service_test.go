@@ -12,7 +12,9 @@ import (
 // TestRemovedQueueLeavesNoRecords removes a queue with more messages than one commit deletes.
 func TestRemovedQueueLeavesNoRecords(t *testing.T) {
 	t.Parallel()
-	n := moduletest.Start(t, func(n *moduletest.Node) []controller.Module { return []controller.Module{Module(n.Env)} })
+	n := moduletest.Start(t, func(n *moduletest.Node) []controller.Module {
+		return []controller.Module{Module(n.Env, n.Router.Decider)}
+	})
 	admin := n.Admin()
 	put := func(path string, count int) { admin.Call(path+":put", "messages=body\n"+strings.Repeat("x\n", count)) }
 	admin.Create("/queues/goes", "queue")
