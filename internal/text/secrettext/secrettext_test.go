@@ -38,10 +38,10 @@ var examples = map[place][]string{
 		`{"user": "u", "password": "«a \"b\" c»"}`, "headers: 'Authorization: Bearer «abc»'", `api_key = "«abc»"`, "run --password «pw» -v", "use «btk_0123456789abc» once",
 		"- {targets: [h], labels: {__param_token: «abc»}}", "- {target_label: __param_key, replacement: «0f3a9c1b»}\n- {target_label: a, replacement: b}",
 		"- replacement: '«abc»'\n  target_label: __param_token",
-		"http://h:8086/query?u=mon&p=«pw»&db=a", "http://h/app;jsessionid=«4F3A9C1BE27D4F60»?p=2",
+		"http://h:8086/query?u=mon&p=«pw»&db=a", "http://h/app;jsessionid=«4F3A9C1BE27D4F60»",
 		"-----BEGIN EC PRIVATE KEY-----\n«abc\ndef»\n-----END EC PRIVATE KEY-----",
 
-		"https://h/?page=health&key=temperature&code=DE&sort_key=name&page_token=a1b2c3d4e5", "https://h/?token=&auth=true&bypass=cache", "https://u@h/a:b@c",
+		"https://h/?p=2", "https://h/?page=health&key=temperature&code=DE&sort_key=name&page_token=a1b2c3d4e5", "https://h/?token=&auth=true&bypass=cache", "https://u@h/a:b@c",
 		"https://git.example.org/a/commit/4f3a9c1be27d4f604f3a9c1be27d4f60", "https://h/services/Billing24", "https://h/docs/webhooks/getting-started",
 		"mailto:ops@example.org", "image:1.2@sha256:4f3a", "/devices/*:token", "/devices/token:state", "Mon 09:00@home", "ops@example.org, a@b.c",
 		`kube_secret_info{namespace="a", secret="db-x7k2p9qq"}`, `token == "a"`, "community=maple, secret=no", "Wrong password: ask the service desk.",
