@@ -228,8 +228,10 @@ func TestHeavyDemoHasNoBlindLimit(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
 	inQuietRun(t, string(demoCity), refsite.Office, func(q *quietRun) {
-		q.add(officeNode, "snmp")
-		q.add(officeNode, "bacnet")
+		if os.Getenv("QUIET_OFFICE") != "no" { // the two tests above have the office's devices
+			q.add(officeNode, "snmp")
+			q.add(officeNode, "bacnet")
+		}
 		q.watch(officeNode, "/devices/**:*")
 		q.watch("hq", "/regions/*/sites/*/devices/*:*,/models/city:total_flow")
 		d := &incidentRunner{buildings: map[string]building{}, report: q.Errorf}

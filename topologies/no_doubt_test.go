@@ -42,6 +42,7 @@ func (q *quietRun) qualities(node string, address model.Address, from string) st
 }
 
 // billedSince returns the period of a report: each whole day since a time, or all of a shorter run.
+// The latter is complete only with the devices' own polls.
 func billedSince(since time.Time) string {
 	first, last := since.UTC().AddDate(0, 0, 1).Format(time.DateOnly), time.Now().UTC().AddDate(0, 0, -1).Format(time.DateOnly)
 	if first <= last {
