@@ -1,6 +1,7 @@
 package server
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -46,7 +47,9 @@ func TestDismissalStopsWhateverSendsToTheUsersAddress(t *testing.T) {
 		t.Errorf("the author is %s, and the address has got %.300q", got, in.String())
 	}
 
-	n.ok(n.token, "call /system:hand_over_authored", "user=eva")
+	if handed := n.ok(n.token, "call /system:hand_over_authored", "user=eva"); handed["definitions"] != fmt.Sprint(len(senders)) {
+		t.Fatalf("the handover answers %v", handed)
+	}
 	n.untilText(in.String, "after-the-dismissal")
 	n.until("/channels/alive:state", "ok")
 	n.until("/history/out:state", "ok")

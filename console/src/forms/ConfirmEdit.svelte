@@ -40,7 +40,12 @@
     const results = byName((await call(`/system:${chosen}`, { texts })).results);
     const [refused, remaining] = [records(results.refused), records(results.remaining)];
     if (remaining.length)
-      throw new Error(`Not stopped, so check: ${remaining.map((row) => `${row.path} (${row.reason})`).slice(0, 10).join(', ')}`);
+      throw new Error(
+        `Not stopped, so check: ${remaining
+          .map((row) => `${row.path} (${row.reason})`)
+          .slice(0, 10)
+          .join(', ')}`,
+      );
     if (refused.length)
       throw new Error(`${plural(refused.length, 'definition')} not taken over: see Settings › Leavers`);
   }

@@ -119,7 +119,7 @@ func (d *dispatcher) step(ctx context.Context) (next time.Time) {
 	}
 
 	// Apply changes of rights, and do the periodic checks.
-	hasRemote := d.reviewRemote(ctx)
+	hasAuthors := d.reviewRemote(ctx)
 	if len(d.routes) > 0 {
 		d.rememberRights()
 		d.reauthorize(ctx, now)
@@ -171,8 +171,8 @@ func (d *dispatcher) step(ctx context.Context) (next time.Time) {
 		}
 	}
 
-	mayDeliver := len(d.routes) > 0 || hasRemote
-	if mayDeliver || len(d.queue.journal) > 0 || d.changed.Load() {
+	followsRights := len(d.routes) > 0 || hasAuthors
+	if followsRights || len(d.queue.journal) > 0 || d.changed.Load() {
 		sooner(d.scanAt)
 	}
 	d.publish(now)

@@ -116,7 +116,7 @@ func (c heartbeats) Check(ctx context.Context, p *controller.Proposal) error {
 			}
 		}
 	}
-	return runas.SignDestination(p, c.service.cfg.Releases)
+	return runas.SignDestination(p, &c.service.cfg.Env)
 }
 
 // runHeartbeats runs each heartbeat in a goroutine, which it replaces when the settings change.

@@ -41,7 +41,7 @@ func (s *Service) signRemote(p *controller.Proposal) error {
 	signs := fromAbove && (p.At == nil || redirects(p))
 	switch {
 	case !signs && runas.LinkOf(p.After) == "":
-		return runas.SignDestination(p, s.cfg.Releases)
+		return runas.SignDestination(p, &s.cfg.Env)
 	case p.After(contact.SettingPersonal).Bool():
 		return invalid.Setting(contact.SettingPersonal, "name the recipients in the channel", "a channel that was created over a link cannot deliver to users")
 	case p.After(pagerduty.SettingURL).Text() != "":
@@ -102,11 +102,11 @@ func (s *Service) otherHosts() *egress.List {
 }
 
 // reviewRemote stops and starts channels when their authors' rights have changed. It reports whether
-// there are remote ones.
+// any has an author.
 func (d *dispatcher) reviewRemote(ctx context.Context) (exist bool) {
 	decider := d.cfg.Router.Decider()
 	for path, b := range d.channels {
-		exist = exist || b.remote
+		exist = exist || b.context.SettingNamed(runas.SettingPrincipal).Text() != ""
 		if b.reviewed == decider {
 			continue
 		}

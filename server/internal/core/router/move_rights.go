@@ -28,6 +28,9 @@ func (f *rewriter) compareRights(c *tree.Context) {
 		}
 	}
 
+	if runas.NeedsNoRights(&f.declared(c).Traits, c) {
+		return
+	}
 	author, err := runas.AuthorOf(f.base.Kinds, c)
 	if err != nil || author.Principal.Link != "" || f.base.Decider().Keeps(author.Principal) { // kept rights follow every move
 		return

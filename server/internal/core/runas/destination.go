@@ -6,7 +6,6 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/core/releases"
 	"banyan/tree"
 )
 
@@ -14,8 +13,8 @@ import (
 // who has last set its destination, so that their departure lists it and their dismissal stops it.
 
 // SignDestination makes the proposer the author if the proposal sets the destination.
-func SignDestination(p *controller.Proposal, stores *releases.Node) error {
-	if !setsDestination(p) || !stores.CanStore(p.Schema.Kind, SettingPrincipal) {
+func SignDestination(p *controller.Proposal, env *controller.Env) error {
+	if !setsDestination(p, env.Kinds.Declared(p.Schema.Kind)) || !env.Releases.CanStore(p.Schema.Kind, SettingPrincipal) {
 		return nil
 	}
 	s := storedOf(signed(p.Tree, p.Rights, p.By))
@@ -24,8 +23,8 @@ func SignDestination(p *controller.Proposal, stores *releases.Node) error {
 	return nil
 }
 
-func setsDestination(p *controller.Proposal) bool {
-	return slices.ContainsFunc(p.Schema.Settings, func(s model.Setting) bool {
+func setsDestination(p *controller.Proposal, declared *model.Schema) bool {
+	return slices.ContainsFunc(declared.Settings, func(s model.Setting) bool {
 		value, given := p.Given(s.Name)
 		isAddress := s.Secret || s.Means.Has(model.HoldsAddress)
 		return given && isAddress && value.Text() != ""

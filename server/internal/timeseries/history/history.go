@@ -145,7 +145,7 @@ func (h *History) Module() controller.Module {
 			{Schema: unitSchema, Kind: controller.Kind{Controller: selectionController[pastUnit]{store: h.cfg.Store, parse: pastUnitOf}, Folder: folder}},
 			{Schema: storageSchema, Kind: controller.Kind{Controller: storageController{}}},
 			{Schema: copySchema, Kind: controller.Kind{Controller: copyController{selectionController[copyRule]{store: h.cfg.Store, parse: copyRuleOf}, h}, Folder: folder}},
-			{Schema: remoteWriteSchema, Kind: controller.Kind{Controller: remoteWriteController{releases: h.cfg.Releases}, Folder: folder, Implied: runas.Implied}},
+			{Schema: remoteWriteSchema, Kind: controller.Kind{Controller: remoteWriteController{env: &h.cfg.Env}, Folder: folder, Implied: runas.Implied}},
 		},
 		Observe: h.observe,
 		Start: func(ctx context.Context) error {

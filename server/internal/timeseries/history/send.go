@@ -9,7 +9,6 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/runas"
 	"banyan/server/internal/timeseries/history/remotewrite"
 	"banyan/tree"
@@ -55,7 +54,7 @@ func clientOf(setting func(string) model.Value) (*remotewrite.Client, error) {
 
 type remoteWriteController struct {
 	controller.Passive
-	releases *releases.Node
+	env *controller.Env
 }
 
 // Check requires the right to view everything, because the node reads for a remote-write without
@@ -72,7 +71,7 @@ func (c remoteWriteController) Check(_ context.Context, p *controller.Proposal) 
 	if err := cmp.Or(checkPlace(p), runas.RefuseGiven(p), badOption, badClient); err != nil {
 		return err
 	}
-	return runas.SignDestination(p, c.releases)
+	return runas.SignDestination(p, c.env)
 }
 
 // clientFor makes the client of a remote-write, with its secrets.

@@ -76,7 +76,7 @@ func (s *service) Check(_ context.Context, p *controller.Proposal) error {
 	if err != nil {
 		return err
 	}
-	return runas.SignDestination(p, s.env.Releases)
+	return runas.SignDestination(p, &s.env)
 }
 
 func (s *service) observe(changed []tree.Context, removed []tree.Tombstone) {
