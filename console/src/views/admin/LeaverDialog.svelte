@@ -103,16 +103,16 @@
       </label>
     {/if}
     {#if user}
-    <Loaded from={saved}>
-      {#snippet children(table)}
-        {#if table?.rows.length}
-          <p class="soft">{text}</p>
-          <DataTable {table} only={['path', 'kind', 'effect', 'destinations']} label="Saved by {user}" />
-        {:else}
-          <p class="soft">{user} has saved nothing that is in use.</p>
-        {/if}
-      {/snippet}
-    </Loaded>
+      <Loaded from={saved}>
+        {#snippet children(table)}
+          {#if table?.rows.length}
+            <p class="soft">{text}</p>
+            <DataTable {table} only={['path', 'kind', 'effect', 'destinations']} label="Saved by {user}" />
+          {:else}
+            <p class="soft">{user} has saved nothing that is in use.</p>
+          {/if}
+        {/snippet}
+      </Loaded>
     {/if}
   {/if}
 </Dialog>
