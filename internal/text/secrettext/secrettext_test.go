@@ -2,6 +2,7 @@ package secrettext_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -134,4 +135,20 @@ func FuzzMasked(f *testing.F) {
 			t.Errorf("%s is masked as %s", encoded, masked)
 		}
 	})
+}
+
+func BenchmarkMasked(b *testing.B) {
+	for name, text := range map[string]string{
+		"plain": "http://plc-7.example.org:8080/status?page=1&format=json\n", "keyed": "https://h.example.org/v1/status?api_key=4f3a9c1be27d4f60\n",
+	} {
+		for _, copies := range []int{1, 10, 1000} {
+			long := strings.Repeat(text, copies)
+			b.Run(fmt.Sprint(name, "/", copies), func(b *testing.B) {
+				b.SetBytes(int64(len(long)))
+				for b.Loop() {
+					secrettext.Masked(long)
+				}
+			})
+		}
+	}
 }
