@@ -56,6 +56,7 @@ var unfuzzed = map[string]string{
 	"topologies/bench.readProfile":                   "reads what the program itself has measured",
 	"server.ParseFile":                               "calls config.ParseFile, which is fuzzed",
 	"server/internal/federation/fleet/packed.Decode": "reads the node's own records, with compress/gzip and encoding/json",
+	"server/internal/core/auth.Tokens.decodeLogins":  "reads the node's own encrypted record, with encoding/json",
 	"server/internal/serving/api.API.read":           "reads a value of the tree; its text argument only names the operation in errors",
 
 	"server/internal/alerting/alerts/endpoint.parseTimeOrDuration": "calls model.ParseDuration and model.ParseTime, which are fuzzed",
