@@ -394,7 +394,8 @@ func (e *engine) applyExternal(in *instance, a *External) {
 			in.Worsen(step, a.Renewal)
 		}
 
-		reworded := r.Message != before.Message || !maps.Equal(r.Labels, before.Labels)
+		describedAnew := r.Description != before.Description || !slices.Equal(r.Named, before.Named)
+		reworded := r.Message != before.Message || !maps.Equal(r.Labels, before.Labels) || describedAnew
 		endMoved := r.Recovered != before.Recovered || r.Expires != before.Expires
 		if reworded || endMoved {
 			e.markDirty(in)
