@@ -21,6 +21,8 @@ import (
 
 func simulate(t *testing.T, source string) *Simulation {
 	t.Helper()
+	// SQLite's driver sleeps for 10 ms after it has interrupted a query, and virtual time ends with the test.
+	t.Cleanup(func() { time.Sleep(50 * time.Millisecond) })
 	topology, err := Check("test.yaml", []byte(source), drivers)
 	if err != nil {
 		t.Fatal(err)
