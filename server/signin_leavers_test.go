@@ -92,7 +92,7 @@ func TestHeavyLDAPTokensFollowTheAccount(t *testing.T) {
 		t.Errorf("the users are %s", listed)
 	}
 
-	// Whoever moves to another group has its role without signing in.
+	// A user who moves to another group has its role without signing in.
 	d.setMembers("ops", "locked", "dismissed", "demoted")
 	n.pass(time.Hour)
 	d.setMembers("staff", "locked", "dismissed")

@@ -9,7 +9,7 @@ import (
 	"banyan/tree"
 )
 
-// Whoever sets a user's password or rights over a link could sign in as that user, and do what the link
+// A caller who sets a user's password or rights over a link could sign in as that user, and do what the link
 // refuses. So the user or the role is marked, and keeps the link's restriction.
 var fromLinkSetting = model.Option(access.SettingFromLink, model.Safeguard, model.Bool(false),
 	"Set by the node when a password, rules or roles are set over a link. Such a user cannot change local-only settings. Only this node's administrators of /** can clear it.").AtItsNode()

@@ -56,7 +56,7 @@ func allUnknown(answers []answer) (count int) {
 }
 
 // follow makes a user follow a definite answer. Only a sign-in adds a role, except for a user who returns
-// or who loses another: without the new role, whoever moves to another group would no longer be paged.
+// or who loses another: without the new role, a user who moves to another group would no longer be paged.
 // A role that no group gives, and that the provider never gave, is an administrator's and stays.
 func (s *SSO) follow(ctx context.Context, provider *tree.Context, a *answer) error {
 	external := s.cfg.Auth.External
