@@ -196,7 +196,7 @@ func (w *faultWatch) run(generated bool, set func(f defaultFault, on bool)) {
 	mailed := func(cards int) bool {
 		return !slices.ContainsFunc(faults, func(f defaultFault) bool {
 			raised := w.raisedBy(f)
-			return len(raised) == 0 || len(w.mail.about(raised[0].GetId())) < cards
+			return len(raised) == 0 || len(w.mail.about(raised[0].GetId())) < min(cards, f.mails())
 		})
 	}
 	w.await(func() bool {
@@ -243,6 +243,13 @@ func (w *faultWatch) raisedBy(f defaultFault) (raised []*apiv1.Alert) {
 	return raised
 }
 
+func (f defaultFault) mails() int {
+	if f.generated == refsite.Reboot {
+		return 1
+	}
+	return 2
+}
+
 func (f defaultFault) namedIn(text string) bool {
 	return strings.Contains(text, f.device) && strings.Contains(strings.ToLower(text), strings.ToLower(cmp.Or(f.part, f.generated.Part())))
 }
@@ -253,8 +260,8 @@ func (w *faultWatch) checkAlert(f defaultFault, a *apiv1.Alert) {
 		w.Errorf("%q is from %q, suppressed by %q, and active after the repair: %v", a.GetMessage(), a.GetNode(), a.GetSuppressed(), w.active[a.GetId()])
 	}
 	cards := w.mail.about(a.GetId())
-	if len(cards) != 2 || !strings.HasPrefix(cards[0], a.GetSeverity()+": ") || !strings.HasPrefix(cards[1], "resolved ") {
-		w.Errorf("%q must be mailed once as raised and once as resolved:\n%s", a.GetMessage(), strings.Join(cards, "\n"))
+	if len(cards) != f.mails() || !strings.HasPrefix(cards[0], a.GetSeverity()+": ") || f.mails() > 1 && !strings.HasPrefix(cards[1], "resolved ") {
+		w.Errorf("%q must be mailed once as raised and, unless it is a restart, once as resolved:\n%s", a.GetMessage(), strings.Join(cards, "\n"))
 	} else if !f.namedIn(cards[0]) || !strings.Contains(cards[0], "berlin") {
 		w.Errorf("the mail does not name the site, the device and the part:\n%s", cards[0])
 	}

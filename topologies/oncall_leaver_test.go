@@ -35,7 +35,7 @@ func TestRouteOutlivesItsAuthor(t *testing.T) {
 				n.contains("the warning", n.warningsOf(author.node, account, "enabled", "false"), "The route "+author.berlin+"/routes/wet goes on with the last rights")
 				n.remove(author.node, account)
 				r.expect(n, 15*time.Second, "")
-				n.wantRoute("berlin", "wet", "ok", "")
+				n.wantRoute("berlin", "wet", "ok", "like /rotas/ops:next") // its step pages alice again
 				n.contains("the alert", n.leaverAlert(author.node), author.user+" has left", "sends to "+author.berlin+"/rotas/ops, "+author.berlin+"/channels/push")
 				n.restart("berlin")
 				r.expect(n, 25*time.Second, "alice escalated")
@@ -57,7 +57,7 @@ func TestRouteOutlivesItsAuthor(t *testing.T) {
 
 				n.authored(author.node, "hand_over", author.user)
 				time.Sleep(10 * time.Second)
-				n.wantRoute("berlin", "wet", "ok", "")
+				n.wantRoute("berlin", "wet", "ok", "like /rotas/ops:next") // its step pages alice again
 				n.same("the alert", n.leaverAlert(author.node), "")
 			})
 		})

@@ -133,7 +133,7 @@ func TestOnCallAtASiteThatIsCutOff(t *testing.T) {
 
 func TestOnCallQuietHours(t *testing.T) {
 	needs.Time(t)
-	withRota(t, []string{"channel=/users/admin", "fallback=/channels/push"}, func(n *alertNetwork, r *toldReceiver) {
+	withRota(t, []string{"channel=/users/admin", "fallback=/channels/push", "gather=0s"}, func(n *alertNetwork, r *toldReceiver) { // or the second crossing would flap
 		n.set("berlin", "/users/admin:ntfy", "private-admin")
 		n.set("berlin", "/users/admin:quiet_hours", "03:00-03:06; 03:07-03:08")
 		short := n.raiseHot()

@@ -134,9 +134,10 @@ func (e *engine) suppose(in *instance, w *Watch, itself bool, viewer *author) {
 	d := in.def
 	visible := func() bool { return viewer.sees(e.decider, in.path, in.kind, model.EntryVariable, in.variable) }
 	if c := in.check; c != nil {
+		isUndecided := c.Where != "" && !c.applied && !c.memo.Expected
 		switch quiet := e.Checks.Quiet(in.path); {
 		case !in.watchesDevice() || !visible():
-		case c.Where != "" && !c.applied && !c.memo.Expected && in.quality.Level != model.Good:
+		case isUndecided && in.quality.Level != model.Good:
 			w.Awaited = true
 		case quiet.IsRoot() || c.supersededBy != nil:
 			w.Checks++

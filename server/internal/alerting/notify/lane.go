@@ -74,7 +74,8 @@ func (l *lane) append(d *delivery) {
 
 // idle reports whether the lane has nothing to send, now or later.
 func (l *lane) idle() bool {
-	return len(l.waiting) == 0 && len(l.undelivered) == 0 && l.inFlight == nil && len(l.unconfirmed) == 0
+	isSending := l.inFlight != nil || len(l.unconfirmed) > 0
+	return !isSending && len(l.waiting) == 0 && len(l.undelivered) == 0
 }
 
 // followClock shortens the waits that would last until a clock that was set back has caught up.

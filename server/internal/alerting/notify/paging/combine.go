@@ -116,10 +116,9 @@ func (t *Tracker) isStarting(e *Entry, now time.Time) bool {
 // incident at the pager.
 func (t *Tracker) belongsToOutage(e *Entry, channel string) bool {
 	o := t.outageOf(e)
+	isRecovering := o != nil && len(o.Back) > 0 && !o.brief(t.policy.Gather)
 	switch {
-	case o != nil && e.isRestart():
-		return true
-	case o != nil && len(o.Back) > 0 && !o.brief(t.policy.Gather) && o.explains(e):
+	case o != nil && e.isRestart(), isRecovering && o.explains(e):
 		return true
 	case !e.isDeviceCause():
 		return false

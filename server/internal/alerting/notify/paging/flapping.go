@@ -45,8 +45,9 @@ type flap struct {
 	Told         time.Time      `json:"told,omitzero"`   // when people were last notified of it
 	Severity     model.Severity `json:"severity,omitempty"`
 	Acknowledged bool           `json:"acknowledged,omitempty"`
-	Channels     []string       `json:"channels,omitempty"` // the people who will be sent how it settles
-	Latest       *storedEntry   `json:"latest,omitempty"`   // its latest occurrence
+	Channels     []string       `json:"channels,omitempty"`  // the people who will be sent how it settles
+	Withdrawn    bool           `json:"withdrawn,omitempty"` // its last end was a withdrawal
+	Latest       *storedEntry   `json:"latest,omitempty"`    // its latest occurrence
 }
 
 func (f *flap) flapping() bool { return f != nil && f.Drops > 0 }
@@ -210,12 +211,36 @@ func (f *flap) steadyAfter() time.Duration {
 	switch {
 	case f.Uncounted: // its definition has waited already
 		return settledWait
-	case f.flapping() && f.Latest != nil && hasLimit(&f.Latest.Alert) && !f.Latest.Alert.Active:
+	case f.flapping() && f.isWithinLimit():
 		return min(max(flapSettle, f.Changed.Sub(f.Since)), hoverSettle)
 	case f.flapping():
 		return flapSettle
 	}
 	return flapWindow
+}
+
+// isWithinLimit reports whether the alert is of a limit, and its latest occurrence has cleared.
+func (f *flap) isWithinLimit() bool {
+	return f.Latest != nil && hasLimit(&f.Latest.Alert) && !f.Latest.Alert.Active
+}
+
+// noteEnd ends the flapping of an alert that is withdrawn, since nothing is left to wait for, and returns
+// who knew of it. An alert whose occurrences all end that way goes on flapping.
+func (t *Tracker) noteEnd(e *Entry, event string) (informed []string) {
+	f := t.flaps[e.Alert.Series()]
+	if f == nil || !message.IsEnd(event) {
+		return nil
+	}
+
+	t.markFlapDirty(f)
+	isUsualEnd := f.Withdrawn
+	f.Withdrawn = event == message.EventWithdrawn
+	isFinal := f.Withdrawn && !isUsualEnd && t.liveOccurrence(f.Key) == nil
+	if !isFinal || !f.flapping() {
+		return nil
+	}
+	delete(t.flaps, f.Key)
+	return f.Channels
 }
 
 // settleFlap ends a flap. If the alert was flapping, it is added to an outage, whose summary

@@ -79,6 +79,7 @@ func (t *Tracker) gather(e *Entry, event string, shown *message.Alert, to []stri
 		shown.Reason = "it has restarted"
 	}
 	t.noteFlapping(e)
+	to = include(to, t.noteEnd(e, event)...)
 
 	programs := slices.DeleteFunc(slices.Clone(to), t.reachesPeople)
 	people := slices.DeleteFunc(slices.Clone(to), func(channel string) bool { return !t.reachesPeople(channel) })
@@ -136,7 +137,8 @@ func (t *Tracker) explainsRecovery(e *Entry, channels []string) bool {
 // hasRestarted reports whether the device of a root cause has reported a restart.
 func (t *Tracker) hasRestarted(cause *Entry) bool {
 	for _, e := range t.entries {
-		if e.Alert.Path == cause.Alert.Path && e.isRestart() && e.live() && e.Alert.Since.After(cause.Alert.Since) {
+		isItsRestart := e.Alert.Path == cause.Alert.Path && e.isRestart()
+		if isItsRestart && e.live() && e.Alert.Since.After(cause.Alert.Since) {
 			return true
 		}
 	}

@@ -488,3 +488,32 @@ func TestRemovedRouteSendsWhatItHasGathered(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestWithdrawalOfAFlappingAlertDoesNotWait(t *testing.T) {
+	t.Parallel()
+	limit := func(o *Observation) { o.Alert.Limit = "value >= 80" }
+	s := newStory(t, "channel=mail")
+	s.at("o0", "hot", "oven", limit)
+	s.expect(time.Minute, "1 mail raised o0")
+	s.end("o0")
+	s.expect(time.Minute, "1 mail resolved o0")
+	s.at("o1", "hot", "oven", limit)
+	s.expect(time.Minute, "1 mail raised o1:flapping")
+	s.set("o1", closed)
+	s.expect(time.Hour, "1 mail withdrawn o1")
+}
+
+func TestAlertThatAlwaysEndsWithdrawnStillFlaps(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "channel=mail")
+	var got []string
+	for i := range 8 {
+		s.at(fmt.Sprint("c", i), "device-cut-off", "oven")
+		got = append(got, s.run(30*time.Second)...)
+		s.set(fmt.Sprint("c", i), closed)
+		got = append(got, s.run(30*time.Second)...)
+	}
+	if len(got) != 5 || got[4] != "1 mail raised c2:flapping" {
+		t.Errorf("got %q", got)
+	}
+}
