@@ -8,11 +8,12 @@ import (
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/checks"
+	"banyan/server/internal/core/releases"
 	"banyan/store"
 	"banyan/tree"
 )
 
-// missingChecks returns the changes that give a tenant the contexts that its checks and blind limits need,
+// missingChecks returns the changes that give a tenant the contexts that its built-in alerts need,
 // where their paths are free. An older release can load these contexts, as it loads the node's own. They
 // have no labels. With labels, an exported settings file would list them, and that file could then not
 // create the tenant on another node.
@@ -30,11 +31,14 @@ func (s *Service) missingChecks(tenant model.Path) (changes []store.Change) {
 		}
 		add(free[0], checks.Kind, settings)
 	}
-	if at := checks.Beside(tenant, checks.DefinitionPath); !hasAnything(s.Tree, at) {
-		add(at, alerts.KindDefinition, builtin.Settings(builtin.Checks))
+	names := []string{builtin.Checks, builtin.BlindLimit}
+	if s.Releases.AllRun(releases.Format7) { // an older release would page for every suspended device
+		names = append(names, builtin.DeviceCutOff)
 	}
-	if at := checks.Beside(tenant, builtin.BlindLimitPath); !hasAnything(s.Tree, at) {
-		add(at, alerts.KindDefinition, builtin.Settings(builtin.BlindLimit))
+	for _, name := range names {
+		if at := checks.Beside(tenant, model.MustPath("/alerts/"+name)); !hasAnything(s.Tree, at) {
+			add(at, alerts.KindDefinition, builtin.Settings(name, tenant))
+		}
 	}
 	return changes
 }

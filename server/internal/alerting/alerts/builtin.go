@@ -8,6 +8,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/alerts/series"
+	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/releases"
 	"banyan/store"
@@ -50,7 +51,7 @@ func implied(c *tree.Context, setting string) bool {
 	case settingAuthor, settingPrincipal, settingBuiltin:
 		return true
 	}
-	v, given := builtin.Value(name, setting)
+	v, given := builtin.ValueIn(checks.Scope(c.Path), name, setting)
 	return given && v.Equal(c.SettingNamed(setting))
 }
 
@@ -77,7 +78,7 @@ func (s *Service) createBuiltins(ctx context.Context) error {
 			continue
 		}
 		s.engine.appearances.note(name)
-		changes = append(changes, store.Create{ID: s.Commits.NewID(), Path: path, Schema: schema.Hash, Settings: builtin.Settings(name)})
+		changes = append(changes, store.Create{ID: s.Commits.NewID(), Path: path, Schema: schema.Hash, Settings: builtin.Settings(name, model.Root)})
 	}
 	if len(changes) == 0 {
 		return nil

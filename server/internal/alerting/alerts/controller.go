@@ -11,6 +11,7 @@ import (
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/alerts/series"
+	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/runas"
@@ -41,7 +42,7 @@ func (d definitions) Check(_ context.Context, p *controller.Proposal) error {
 		return err
 	}
 	for i, s := range p.Settings {
-		if v, given := builtin.Value(which, s.Name); given && s.Value.IsNone() {
+		if v, given := builtin.ValueIn(checks.Scope(p.Path), which, s.Name); given && s.Value.IsNone() {
 			p.Settings[i].Value = v
 		}
 	}

@@ -297,13 +297,23 @@ func QuotesProblem(name string) bool {
 // Setting is the setting that holds the name of a built-in definition. Only the node writes it.
 const Setting = "builtin"
 
-// Settings returns what a built-in definition is created with.
-func Settings(name string) []store.Setting {
+// Settings returns what a built-in definition is created with. scope is the root, or its tenant.
+func Settings(name string, scope model.Path) []store.Setting {
 	settings := []store.Setting{{Name: Setting, Value: model.String(name)}, {Name: "mounted", Value: model.Bool(false)}}
 	for _, setting := range slices.Sorted(maps.Keys(Definitions[name])) {
-		settings = append(settings, store.Setting{Name: setting, Value: Definitions[name][setting]})
+		v, _ := ValueIn(scope, name, setting)
+		settings = append(settings, store.Setting{Name: setting, Value: v})
 	}
 	return settings
+}
+
+// ValueIn is Value for the definition of a scope, since a tenant's device-cut-off watches its own devices.
+func ValueIn(scope model.Path, name, setting string) (model.Value, bool) {
+	v, given := Value(name, setting)
+	if name == DeviceCutOff && setting == "watch" && !scope.IsRoot() {
+		v = model.String(scope.String() + v.Text())
+	}
+	return v, given
 }
 
 // Value returns a built-in definition's value for a setting, if it overrides the schema's default.
