@@ -9,6 +9,7 @@ import (
 
 	"banyan/access"
 	"banyan/internal/doctor"
+	"banyan/internal/rest"
 	"banyan/internal/sys/memlimit"
 	"banyan/model"
 	"banyan/peering"
@@ -95,6 +96,9 @@ func (n *Node) allModules() []controller.Module {
 	notifier := notify.New(notify.Config{
 		Env: n.env(), Alerts: n.alerts, Router: n.router, Pulse: n.alerts.Pulse, Address: n.APIAddress, CheckNames: n.checks.Names,
 		OnCall: onCall, Members: n.cluster.Listeners, Consult: n.term.Consult, Restarting: n.peers.Restarting,
+		Changes: func(ctx context.Context, q rest.ChangeQuery) (*rest.ChangeList, error) {
+			return n.api.Changes.ListChanges(ctx, q)
+		},
 	})
 	n.alerts.TellAssignee = notifier.TellAssignee
 	reporter := reports.New(reports.Config{Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, Search: n.api.Search})

@@ -16,6 +16,8 @@ import (
 
 // inbox is an ntfy server that keeps the texts for each topic.
 type inbox struct {
+	url string
+
 	mu    sync.Mutex
 	texts map[string]string
 }
@@ -49,6 +51,7 @@ func withInbox(t *testing.T, f func(*alertNetwork, *inbox)) {
 		in.texts[body.Topic] += body.Title + "\n" + body.Message + "\n"
 	}))
 	t.Cleanup(server.Close)
+	in.url = server.URL
 
 	inNetworkOf(t, onCallTiers, func(n *alertNetwork) {
 		n.create("berlin", "/channels/push", "webhook", "preset=ntfy", "url="+server.URL+"/team", "personal=true")
@@ -135,5 +138,52 @@ func TestEscalationToTheNextUserOfARota(t *testing.T) {
 		n.contains("the explanation", n.explained("hq", id), "bob (next in /rotas/ops)")
 		n.set("berlin", setpoint, "20")
 		r.expect(n, 15*time.Second, "alice resolved; bob resolved")
+	})
+}
+
+func TestMessageAtHQHasTheChangesThatWereMadeAtTheSite(t *testing.T) {
+	needs.Time(t)
+	withInbox(t, func(n *alertNetwork, in *inbox) {
+		n.create("hq", "/channels/push", "webhook", "preset=ntfy", "url="+in.url+"/centre", "personal=true")
+		n.set("hq", "/users/viewer:ntfy", "viewer")
+		n.set("hq", "/users/viewer:rules", "pattern,right\n/sites/berlin/devices/core/**,none\n/**,view")
+		n.create("hq", "/routes/ops", "route", "channel=/channels/push,/users/viewer", "definitions=/sites/berlin/alerts/warm")
+		n.create("berlin", "/alerts/warm", "alert", "watch="+setpoint, "warning_at=80", "delay=1m")
+		n.create("berlin", "/devices/core", "simulator")
+		n.set("berlin", "/devices/sim:parent", "/devices/core")
+		time.Sleep(time.Minute)
+		n.set("berlin", "/devices/core:poll_interval", "3s")
+		n.set("berlin", setpoint, "91")
+
+		command := "set setpoint of /sites/berlin/devices/sim"
+		in.expect(n, 2*time.Minute, "centre", command, "changed poll_interval of /sites/berlin/devices/core", "!3s")
+		in.expect(n, 0, "viewer", command, "!/devices/core")
+
+		n.set("berlin", "/exports/hq:allow_changes", "false")
+		n.set("berlin", setpoint, "20")
+		in.expect(n, 15*time.Minute, "centre", "RESOLVED")
+		n.set("berlin", setpoint, "91")
+		in.expect(n, 2*time.Minute, "centre", "setpoint is 91", "!Change:")
+	})
+}
+
+func TestUserWhoMayNotSeeTheParentIsSentTheirOwnDevice(t *testing.T) {
+	needs.Time(t)
+	withInbox(t, func(n *alertNetwork, in *inbox) {
+		n.set("berlin", "/users/bob:rules", "pattern,right\n/devices/core/**,none\n/**,view")
+		n.create("berlin", "/routes/ops", "route", "channel=/channels/push,/users/alice,/users/bob", "paths=/devices")
+		n.create("berlin", "/devices/core", "simulator", "poll_interval=2s")
+		n.set("berlin", "/devices/sim:parent", "/devices/core")
+		n.set("berlin", "/devices/core:fail_ratio", "1")
+		in.expect(n, 5*time.Minute, "bob", "sim cannot be reached", "!core")
+		for _, topic := range []string{"team", "alice"} {
+			in.expect(n, 0, topic, "core is down", "!cannot be reached")
+		}
+
+		n.set("berlin", "/devices/core:fail_ratio", "0")
+		in.expect(n, 10*time.Minute, "bob", "WITHDRAWN", "!core")
+		for _, topic := range []string{"team", "alice"} {
+			in.expect(n, 0, topic, "core", "!cannot be reached")
+		}
 	})
 }

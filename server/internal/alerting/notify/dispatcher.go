@@ -88,7 +88,9 @@ func (s *Service) Run(ctx context.Context) error {
 		if s.changed.Swap(false) {
 			d.reconcile(ctx, true)
 		}
-		d.apply(feed.Next())
+		changed := feed.Next()
+		d.apply(changed)
+		d.fetchBackground(ctx, changed)
 		if next := d.step(ctx); !next.IsZero() {
 			timer.Reset(min(next.Sub(s.cfg.Now()), scanInterval))
 		}
@@ -211,6 +213,24 @@ func (d *dispatcher) enqueue(ctx context.Context, r *activeRoute, out []paging.M
 		r.notifications++
 	}
 	d.escalate(ctx, r)
+}
+
+// fetchBackground starts to fetch what users did before the alerts that routes are about to send.
+func (d *dispatcher) fetchBackground(ctx context.Context, changed []alerts.Change) {
+	for _, r := range d.routes {
+		if r.tracker == nil || r.route.author == nil || d.cfg.Changes == nil {
+			continue
+		}
+		for _, c := range changed {
+			e := r.tracker.Entry(c.After.ID)
+			if e == nil || e.Phase != paging.PhaseUntold || e.Hiding != paging.Shown {
+				continue
+			}
+			if fetch := d.background.Fetch(ctx, d.cfg.Changes, &e.Alert, r.route.author.Principal); fetch != nil {
+				d.work.Go(fetch)
+			}
+		}
+	}
 }
 
 // addBackground adds addresses and recent changes, within the rights of a route's author. A route

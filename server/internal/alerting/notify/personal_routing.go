@@ -18,6 +18,10 @@ import (
 
 func mayNotView(user string) string { return user + " may not view the alert" }
 
+// problemHasCause is the reason why device-cut-off is not sent to those who were sent its root cause. It
+// does not count as a failure.
+const problemHasCause = "it was sent the root cause"
+
 func isRota(target string) bool { return rota.PathOf(target).Parent() == oncall.Folder }
 
 // recipient resolves a route's target to a channel or a user. r may be nil if the route was
@@ -35,17 +39,31 @@ func (d *dispatcher) recipient(r *activeRoute, target string, a *Alert, now time
 		} else if remote := d.readerAt(target); remote != nil && !d.mayView(*remote, a, r.hasNotified(to, a.ID)) {
 			to.Problem = problemNotExported
 		}
-		return to
+		return d.unlessSentCause(r, to, a)
 	}
 
 	to.User, to.Problem = d.cfg.OnCall.Who(target, now)
 	if to.User == "" || d.mayView(d.userAsReader(to.User), a, r.hasNotified(to, a.ID)) {
-		return to
+		return d.unlessSentCause(r, to, a)
 	}
 	if r != nil && d.routeAt(a.Path) == nil { // or the alert about a failing route would keep it failing
 		r.unseenBy = max(r.unseenBy, to.User)
 	}
 	return paging.Recipient{Target: target, Problem: mayNotView(to.User)}
+}
+
+// unlessSentCause leaves a recipient out of device-cut-off if they have its root cause, also when that
+// has ended and the device is not yet polled again.
+func (d *dispatcher) unlessSentCause(r *activeRoute, to paging.Recipient, a *Alert) paging.Recipient {
+	full := d.alertOf(a)
+	if full == nil || !full.IsCutOff() || r.hasNotified(to, a.ID) {
+		return to
+	}
+	left := paging.Recipient{Target: to.Target, Problem: problemHasCause}
+	if r.hasNotified(to, full.Cause) || full.Cause == "" && r.hasNotified(left, a.ID) {
+		return left
+	}
+	return to
 }
 
 func (r *activeRoute) hasNotified(to paging.Recipient, id string) bool {
@@ -129,7 +147,7 @@ func (d *dispatcher) send(next delivery, now time.Time) {
 		d.queue.add(d.restrictToRemote(next), now)
 	case to.User != "":
 		d.sendToUser(next, to, now)
-	case to.Problem == problemOnlyPeople:
+	case to.Problem == problemOnlyPeople, to.Problem == problemHasCause:
 	case next.Urgent() || next.Event == eventDigest || next.Fallback != "": // an end that nobody waits for is no failure
 		d.queue.fail(next, to.Problem, now)
 	}

@@ -8,6 +8,7 @@ import (
 	"banyan/internal/net/egress"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
+	"banyan/server/internal/alerting/notify/background"
 	"banyan/server/internal/alerting/notify/inbound"
 	"banyan/server/internal/alerting/notify/pagerduty"
 	"banyan/server/internal/alerting/notify/standby"
@@ -37,6 +38,8 @@ type Config struct {
 	Members func() []string
 	// Restarting is links.Links.Restarting.
 	Restarting func(link string) bool
+	// Changes lists the changes before an alert. It may be nil.
+	Changes background.ChangeLog
 	// CheckNames is checks.Service.Names.
 	CheckNames func(below model.Path, sees func(*tree.Context) bool) (names map[string]bool, complete bool)
 }

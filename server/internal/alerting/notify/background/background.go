@@ -1,6 +1,6 @@
 // Package background adds to a notification what its node knows besides the alert: the address of the
-// device, and what users did just before. It reads only the local tree and audit log, never asks
-// another node, and does not decide who is notified.
+// device, and what users did just before. It never waits for another node,
+// and does not decide who is notified.
 package background
 
 import (
@@ -23,11 +23,12 @@ type Finder struct {
 	*controller.Env
 	read    uint64                          // the last row of the audit log that was searched
 	changes map[model.Path][]message.Change // oldest first; see add
+	fetcher *fetcher
 }
 
 // New returns a finder that has read nothing yet.
 func New(env *controller.Env) *Finder {
-	return &Finder{Env: env, changes: map[model.Path][]message.Change{}}
+	return &Finder{Env: env, changes: map[model.Path][]message.Change{}, fetcher: newFetcher()}
 }
 
 // Reader is whose rights limit a notification.
@@ -43,7 +44,7 @@ func (r Reader) sees(e access.Entity) bool {
 // Add gives an alert the facts for one of its events, as far as a reader may see them.
 func (f *Finder) Add(a *message.Alert, event string, r Reader) {
 	a.Address = f.addressOf(a, r)
-	all := f.visible(f.related(a, cmp.Or(a.Event, event)), r)
+	all := f.visible(f.related(a, cmp.Or(a.Event, event), f.fetcher.fetched(a.ID, r.Who)), r)
 	a.Changes = all[max(len(all)-maxShown, 0):]
 	if len(a.Tags) > 0 && !r.Decider.Covers(r.Who, model.Everything, model.RightView) { // some may be inherited from what is hidden
 		path, _ := model.ParsePath(a.Path) // this node wrote it

@@ -115,7 +115,8 @@ func isCommand(s *model.Schema, function string) bool {
 
 // related returns the changes that may explain an event of an alert: those of its device, of that
 // device's parent, of its definition and of the overrides of its check, and the removal of any of these.
-func (f *Finder) related(a *message.Alert, event string) (all []message.Change) {
+// Those that were fetched replace what the audit log has about mounted contexts.
+func (f *Finder) related(a *message.Alert, event string, fetched []message.Change) (all []message.Change) {
 	subject, _ := model.ParsePath(a.Path) // this node wrote both
 	definition, _ := model.ParsePath(a.Definition)
 	device, _ := f.deviceOf(subject)
@@ -138,6 +139,10 @@ func (f *Finder) related(a *message.Alert, event string) (all []message.Change) 
 		}
 	}
 
+	if len(fetched) > 0 {
+		all = append(slices.DeleteFunc(all, f.isMounted), fetched...)
+	}
+
 	from, until := a.Start().Add(-lookBack), a.Since
 	switch {
 	case message.IsEnd(event):
@@ -148,7 +153,15 @@ func (f *Finder) related(a *message.Alert, event string) (all []message.Change) 
 	until = until.Add(time.Second) // a command is recorded after it has had its effect
 	all = slices.DeleteFunc(all, func(c message.Change) bool { return c.Time.Before(from) || c.Time.After(until) })
 	slices.SortFunc(all, func(a, b message.Change) int { return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.Path, b.Path)) })
-	return slices.CompactFunc(all, func(a, b message.Change) bool { return a.Time.Equal(b.Time) && a.Path == b.Path && a.Action == removed })
+	return slices.CompactFunc(all, func(a, b message.Change) bool {
+		isSameEdit := a.Action == b.Action && slices.Equal(a.Names, b.Names)
+		return a.Time.Equal(b.Time) && a.Path == b.Path && isSameEdit
+	})
+}
+
+func (f *Finder) isMounted(c message.Change) bool {
+	path, _ := model.ParsePath(c.Path) // this node wrote it
+	return !f.Subjects.PointOf(path).IsRoot()
 }
 
 // overrides reports whether the override at a path applies to a check of a subject.
@@ -173,10 +186,10 @@ func (f *Finder) visible(all []message.Change, r Reader) (shown []message.Change
 			entity.Kind = c.Schema.Kind
 		}
 
-		// What was done to a mounted context is known only from the audit log, and its owner may not
-		// share its changes. So that is for the readers of that log.
-		isMounted := !f.Subjects.PointOf(entity.Path).IsRoot()
-		if !r.sees(entity) || isMounted && !r.Decider.Covers(r.Who, model.Everything, model.RightAdminister) {
+		// The owner of a mounted context may not share its changes. What only the audit log has of
+		// those is for the readers of that log.
+		isAuditOnly := f.isMounted(change) && !change.Shared
+		if !r.sees(entity) || isAuditOnly && !r.Decider.Covers(r.Who, model.Everything, model.RightAdminister) {
 			continue
 		}
 

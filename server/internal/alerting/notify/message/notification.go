@@ -113,6 +113,7 @@ type Change struct {
 	Action string    `json:"action"` // created, changed, set (a variable), called or removed
 	Path   string    `json:"path"`
 	Names  []string  `json:"names,omitempty"` // of the settings, the variable or the function
+	Shared bool      `json:"-"`               // its owner has listed it for the route's author
 }
 
 // Start is when the fault began.

@@ -1,10 +1,13 @@
 package paging
 
 import (
+	"path"
+	"slices"
 	"time"
 
 	"banyan/internal/fault"
 	"banyan/model"
+	"banyan/server/internal/alerting/alerts/builtin"
 )
 
 const (
@@ -63,7 +66,7 @@ func (t *Tracker) updateHiding(e *Entry, now time.Time) {
 	was := e.Hiding
 
 	switch cause := t.rootCauseOf(e); {
-	case cause != nil:
+	case cause != nil && !t.missesCause(e, cause, now):
 		e.Hiding = BehindCause
 		e.hiddenBy = cause.Alert.ID
 		e.repeatAfterCause = !cause.isLinkCause() && !t.flaps[cause.Alert.Series()].recurring()
@@ -83,6 +86,14 @@ func (t *Tracker) updateHiding(e *Entry, now time.Time) {
 	if e.Hiding != was {
 		t.markDirty(e)
 	}
+}
+
+// missesCause reports whether an alert is device-cut-off, and a user may be sent that but not its root cause.
+func (t *Tracker) missesCause(e, cause *Entry, now time.Time) bool {
+	return path.Base(e.Alert.Definition) == builtin.DeviceCutOff && slices.ContainsFunc(cause.Sent.Channels, func(channel string) bool {
+		r := RecipientOf(channel)
+		return r.Problem != "" && t.Resolve(r.Target, &e.Alert, now).User != ""
+	})
 }
 
 // updateCauseSeverities finds, for each root cause, the worst unattended alert that it hides.
