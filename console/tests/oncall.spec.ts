@@ -77,4 +77,9 @@ test('set up a rota, stand in from a phone, subscribe, and route to it', async (
   await page.getByLabel('Escalate', { exact: true }).selectOption('/rotas/control-room');
   await button(page, 'Save').click();
   await expect.poll(() => own.at('hq', 'get', '/routes/ops:escalate')).toContain('15m /rotas/control-room');
+
+  await page.getByLabel('User of step 1').selectOption('next user');
+  await page.screenshot({ path: `${test.info().outputDir}/next-user.png` });
+  await button(page, 'Save').click();
+  await expect.poll(() => own.at('hq', 'get', '/routes/ops:escalate')).toContain('15m /rotas/control-room:next');
 });
