@@ -60,6 +60,18 @@ func TestLeaderWithAHungDiskStepsDown(t *testing.T) {
 	g.hasAll(g.transferTo(hung), 6)
 }
 
+func TestHungFollowerIsReported(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	g := newGroup(t, 3)
+	g.transferTo(g.members[0])
+	g.members[2].hung.Store(true)
+	g.states(up, up, failover.StateDiskHung)
+	g.write(0, 3)
+	g.members[2].hung.Store(false)
+	g.states(up, up, up)
+}
+
 // When the storage of all members stalls, no election would help.
 func TestLeaderStaysWhenAllDisksHang(t *testing.T) {
 	needs.Time(t)
