@@ -75,6 +75,26 @@ func TestStandbyRouteCoversACutAtAnyHop(t *testing.T) {
 	})
 }
 
+func TestStandbyRouteFollowsRenamedNodes(t *testing.T) {
+	needs.Time(t)
+	onStandby(t, func(n *alertNetwork, staff *toldReceiver) {
+		n.set("berlin", "/devices/sim:step", "90")
+		time.Sleep(time.Minute)
+		for _, link := range standbyWay {
+			n.set(link[0], "/links/"+link[1]+":peer_name", "new-"+link[1])
+			staff.expect(n, 2*time.Minute, "")
+		}
+		for _, relay := range []string{"north", "east"} {
+			n.restart(relay)
+			staff.expect(n, 2*time.Minute, "")
+		}
+		n.mentions("berlin", "/routes/staff:detail", "only while new-hq is unreachable")
+
+		n.Cut("north", "hq")
+		staff.expect(n, time.Minute, "raised sim is hot 0")
+	})
+}
+
 func TestStandbyRouteSparesPlannedRestarts(t *testing.T) {
 	needs.Time(t)
 	onStandby(t, func(n *alertNetwork, staff *toldReceiver) {

@@ -46,7 +46,7 @@ func (c routes) Call(ctx context.Context, at *tree.Context, function string, arg
 	case functionCheck:
 		return c.service.checkRoute(ctx, at)
 	case standby.FunctionReport:
-		return nil, c.service.reportLink(ctx, at, by, given[standby.ParameterUp].Bool())
+		return nil, c.service.reportLink(ctx, at, by, given[standby.ParameterUp].Bool(), given[standby.ParameterName].Text())
 	case explanation.Function.Name:
 		return c.service.standing(ctx, at, given[explanation.ParameterAlert].Text(), by)
 	}

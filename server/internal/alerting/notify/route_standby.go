@@ -12,6 +12,7 @@ import (
 	"banyan/server/internal/alerting/notify/standby"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/runas"
+	"banyan/store"
 	"banyan/tree"
 )
 
@@ -33,7 +34,10 @@ var standbySettings = []model.Setting{
 var reportLinkFunction = model.Function{
 	Name: standby.FunctionReport, Right: model.RightView, Idempotent: true,
 	Description: "With this, a relay tells a standby route of its own link upwards. Users cannot call it.",
-	Parameters:  []model.Field{{Name: standby.ParameterUp, Type: model.TypeBool, Description: "Whether that link is up."}},
+	Parameters: []model.Field{
+		{Name: standby.ParameterUp, Type: model.TypeBool, Description: "Whether that link is up."},
+		{Name: standby.ParameterName, Type: model.TypeString, Optional: true, Description: "The relay's new name for the node above it."},
+	},
 }
 
 // impliedOfRoute is a controller.Kind.Implied.
@@ -124,7 +128,9 @@ func (d *dispatcher) restoreWatch(id string, value []byte) error {
 }
 
 // reportLink saves a relay's report before it answers, because the relay will not soon repeat it.
-func (s *Service) reportLink(ctx context.Context, at *tree.Context, by access.Principal, up bool) error {
+// name is empty unless the relay has renamed its consumer. All relays report again to a changed way.
+func (s *Service) reportLink(ctx context.Context, at *tree.Context, by access.Principal, up bool, name string) error {
+	var way standby.Way
 	var refusal error = model.Errorf(model.KindNotFound, "the route has been removed")
 	err := s.inLoop(ctx, func(d *dispatcher) {
 		if s.changed.Swap(false) {
@@ -135,6 +141,7 @@ func (s *Service) reportLink(ctx context.Context, at *tree.Context, by access.Pr
 			return
 		}
 
+		way = r.watch.Way
 		before := r.watch.Open
 		refusal = r.watch.Report(by, up)
 		if r.watch.Open != before {
@@ -145,5 +152,17 @@ func (s *Service) reportLink(ctx context.Context, at *tree.Context, by access.Pr
 	if err != nil {
 		return err
 	}
-	return refusal
+	if refusal != nil || name == "" {
+		return refusal
+	}
+
+	if err := model.CheckSegment(name); err != nil {
+		return err
+	}
+	renamed := store.Setting{Name: standby.SettingWay, Value: model.String(way.Renamed(by, name).String())}
+	_, err = s.cfg.Commits.Do(ctx, store.Commit{
+		Class: store.ClassSettings, Changes: []store.Change{store.Set{Target: store.ByID(at.ID), Settings: []store.Setting{renamed}}},
+		Conditions: []store.Condition{{Target: store.ByID(at.ID), Revision: at.Version}},
+	})
+	return err
 }

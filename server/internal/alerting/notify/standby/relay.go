@@ -2,6 +2,7 @@ package standby
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -45,7 +46,9 @@ func (n *Node) Link(name string) Link {
 
 // reported is the state that was last reported to a mounted route.
 type reported struct {
-	consumer string
+	stored      string // the name of this node's consumer in the route's way
+	consumer    string // its present name
+	isRenameDue bool   // consumer has changed since the last report
 
 	mu      sync.Mutex // guards the rest
 	up      bool
@@ -60,6 +63,7 @@ func (n *Node) Run(ctx context.Context) error {
 	defer work.Wait()
 	slots := make(chan struct{}, maxReporting)
 	routes, seen := map[model.Path]*reported{}, uint64(0)
+	var before []tree.Context
 
 	for ticks := time.Tick(passEvery); ; {
 		select {
@@ -68,11 +72,15 @@ func (n *Node) Run(ctx context.Context) error {
 		case <-ticks:
 		}
 
-		var consumers []tree.Context
+		var all []tree.Context
 		seen = n.findRoutes(routes, seen)
 		if len(routes) > 0 {
-			consumers = n.consumers()
+			all = n.consumers()
 		}
+		renamed := renamedLinks(before, all)
+		before = all
+		consumers := slices.DeleteFunc(slices.Clone(all), func(c tree.Context) bool { return n.Link(c.Path.Base()) == Down })
+
 		for path, r := range routes {
 			c, there := n.Tree.Lookup(path)
 			if !there || !isMountedStandby(&c) {
@@ -80,13 +88,15 @@ func (n *Node) Run(ctx context.Context) error {
 				continue
 			}
 
+			n.followRename(r, renamed, &c)
 			up := n.reaches(consumers, r.consumer, &c)
 			if overlay, stale := n.Tree.Staleness(path); stale && overlay.Before == 0 || !r.begin(up) {
 				continue
 			}
+			arguments := r.arguments(&c, up)
 			slots <- struct{}{}
 			work.Go(func() {
-				r.finish(up, n.report(ctx, path, up))
+				r.finish(up, n.report(ctx, path, arguments))
 				<-slots
 			})
 		}
@@ -104,9 +114,13 @@ func (n *Node) findRoutes(routes map[model.Path]*reported, since uint64) uint64 
 		for i := range delta.Contexts {
 			c := &delta.Contexts[i]
 			way, _ := ParseWay(c.SettingNamed(SettingWay).Text()) // one that cannot be read has no relays
+			old := routes[c.Path]
 			delete(routes, c.Path)
-			if consumer, isRelay := way.Above(len(c.Route)); isRelay {
-				routes[c.Path] = &reported{consumer: consumer}
+			if stored, isRelay := way.Above(len(c.Route)); isRelay {
+				routes[c.Path] = &reported{stored: stored, consumer: stored}
+				if old != nil && old.stored == stored { // the site has yet to store a new name
+					routes[c.Path].consumer = old.consumer
+				}
 			}
 		}
 		since = delta.Through
@@ -114,14 +128,37 @@ func (n *Node) findRoutes(routes map[model.Path]*reported, since uint64) uint64 
 	return since
 }
 
-// consumers lists the links to consumers that are up, or expected back from a planned restart.
+// consumers lists the links to consumers.
 func (n *Node) consumers() (found []tree.Context) {
 	for _, c := range controller.DirectlyBelow(n.Tree, controller.LinksPath) {
-		if c.SettingNamed(links.SettingRole).Text() == links.RoleProvider && n.Link(c.Path.Base()) != Down {
+		if c.SettingNamed(links.SettingRole).Text() == links.RoleProvider {
 			found = append(found, c)
 		}
 	}
 	return found
+}
+
+func peerName(link *tree.Context) string { return link.SettingNamed(links.SettingPeerName).Text() }
+
+// renamedLinks returns the links whose peers have another name than before, by their former names.
+func renamedLinks(before, now []tree.Context) map[string]tree.Context {
+	renamed := map[string]tree.Context{}
+	for _, link := range now {
+		i := slices.IndexFunc(before, func(old tree.Context) bool { return old.ID == link.ID })
+		if i >= 0 && peerName(&before[i]) != peerName(&link) {
+			renamed[peerName(&before[i])] = link
+		}
+	}
+	return renamed
+}
+
+// followRename notes a new name of a route's consumer, and makes a report due. A way has names,
+// because requests do not carry the IDs of the nodes that they have passed.
+func (n *Node) followRename(r *reported, renamed map[string]tree.Context, route *tree.Context) {
+	if link, found := renamed[r.consumer]; found && n.reaches([]tree.Context{link}, peerName(&link), route) {
+		r.consumer = peerName(&link)
+		r.isRenameDue = true
+	}
 }
 
 // reaches reports whether one of the links leads to the named consumer, and that consumer may see
@@ -131,19 +168,18 @@ func (n *Node) reaches(consumers []tree.Context, name string, route *tree.Contex
 		c := &consumers[i]
 		id, _ := model.ParseNodeID(c.SettingNamed(links.SettingPeer).Text()) // a wrong one is granted nothing
 		peer := access.Principal{Link: c.Path.Base(), Chain: access.Chain{Hops: []access.Hop{{Node: name, ID: id}}}}
-		if c.SettingNamed(links.SettingPeerName).Text() == name && n.Router.Sees(peer, route) {
+		if peerName(c) == name && n.Router.Sees(peer, route) {
 			return true
 		}
 	}
 	return false
 }
 
-func (n *Node) report(ctx context.Context, route model.Path, up bool) error {
+func (n *Node) report(ctx context.Context, route model.Path, arguments []model.Argument) error {
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 
-	q := router.Request{Op: controller.OpCall, Path: route, Name: FunctionReport, OfNode: true}
-	q.Arguments = []model.Argument{{Name: ParameterUp, Value: model.Bool(up)}}
+	q := router.Request{Op: controller.OpCall, Path: route, Name: FunctionReport, Arguments: arguments, OfNode: true}
 	q.Draw()
 	_, err := n.Router.Forward.Forward(ctx, access.Principal{}, q)
 	if err != nil {
@@ -152,15 +188,26 @@ func (n *Node) report(ctx context.Context, route model.Path, up bool) error {
 	return err
 }
 
+// arguments returns those of a report. The route of an older release cannot take a new name.
+func (r *reported) arguments(route *tree.Context, up bool) []model.Argument {
+	all := []model.Argument{{Name: ParameterUp, Value: model.Bool(up)}}
+	takesName := slices.ContainsFunc(route.Schema.Functions, func(f model.Function) bool { return f.Name == FunctionReport && len(f.Parameters) > 1 })
+	if r.consumer != r.stored && takesName {
+		all = append(all, model.Argument{Name: ParameterName, Value: model.String(r.consumer)})
+	}
+	return all
+}
+
 // begin reports whether a report is due, and if so marks it as running.
 func (r *reported) begin(up bool) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	changed := up != r.up && !r.failed
+	changed := (up != r.up || r.isRenameDue) && !r.failed
 	if r.running || !changed && time.Now().Before(r.next) {
 		return false
 	}
 	r.running = true
+	r.isRenameDue = false
 	return true
 }
 

@@ -23,6 +23,7 @@ const (
 
 	FunctionReport = "report_link"
 	ParameterUp    = "up"
+	ParameterName  = "name"
 )
 
 // Way is the chain of nodes over which a request from the top reaches a site.
@@ -65,6 +66,13 @@ func (w Way) Above(distance int) (consumer string, isRelay bool) {
 	return w.Nodes[len(w.Nodes)-1-distance], true
 }
 
+// Renamed returns the way with another name for the consumer of a relay whose report was accepted.
+func (w Way) Renamed(relay access.Principal, consumer string) Way {
+	w.Nodes = slices.Clone(w.Nodes)
+	w.Nodes[len(w.Nodes)-1-len(relay.Chain.Hops)] = consumer
+	return w
+}
+
 // Link is the state of a link to a consumer.
 type Link uint8
 
@@ -86,11 +94,12 @@ type Watch struct {
 }
 
 // Report records a relay's report on its link. It refuses users, and nodes that are not on the way.
+// The site's own peer is identified by its link, whatever it is called now.
 func (w *Watch) Report(by access.Principal, up bool) error {
 	callerWay := WayOf(by)
 	distance := len(callerWay.Nodes)
 	_, isRelay := w.Way.Above(distance)
-	onTheWay := isRelay && callerWay.Link == w.Way.Link && slices.Equal(callerWay.Nodes, w.Way.Nodes[len(w.Way.Nodes)-distance:])
+	onTheWay := isRelay && callerWay.Link == w.Way.Link && slices.Equal(callerWay.Nodes[:distance-1], w.Way.Nodes[len(w.Way.Nodes)-distance:len(w.Way.Nodes)-1])
 	if !onTheWay || by.Chain.Person.Name != "" {
 		return model.Errorf(model.KindDenied, "only the relays on the route's way report their links")
 	}
