@@ -137,15 +137,15 @@ func TestDarkSiteHoldsBackOnlyTheSeriesThatDependOnIt(t *testing.T) {
 		n.setLoad("bonn", "20")
 		dark := map[string]string{
 			"r:site": "bonn=20 oslo=60 ?", "r:site{site='oslo'}": "oslo=60", "r:job": "o=60 ?", "r:all": "?", "r:direct": "?", "r:top": "oslo=60 ?",
-			"r:share": "oslo=1 ?", "r:unless": "oslo=60", "r:or": "oslo=60 ?", "r:high": "oslo=60", "r:many": "",
+			"r:share": "oslo=1 ?", "r:unless": "oslo=60 ?", "r:or": "oslo=60 ?", "r:high": "oslo=60 ?", "r:many": "?",
 		}
 		n.expectSeries(time.Minute, dark)
 		n.expectQualities(map[string]string{"all": "uncertain", "oslo": "good"})
 
-		// These have no past from which to tell that a series is missing.
+		// These have no past, but the labels of the missing series follow from the rule.
 		n.record("hq", "late", "late:site = "+loadBySite, "late:all = sum(late:site)")
 		n.create("hq", "/models/late-formulas", "model", `formulas=all = promql("late:all")`)
-		dark["late:site"], dark["late:all"] = "bonn=20 oslo=60", ""
+		dark["late:site"], dark["late:all"] = "bonn=20 oslo=60 ?", "?"
 		n.expectSeries(20*time.Second, dark)
 
 		n.restart("hq")
@@ -192,6 +192,20 @@ func TestRegionHoldsBackItsSeriesForTheTierAbove(t *testing.T) {
 		n.Heal("berlin", "north")
 		n.expectSeries(2*time.Minute, map[string]string{"r:all": "=20"})
 		n.expectQueryAlerts(0, "total raised")
+	})
+}
+
+func TestTierAboveMissesASeriesThatWasNeverRecorded(t *testing.T) {
+	needs.Time(t)
+	inDarkSites(t, func(n *alertNetwork) {
+		n.Cut("berlin", "north")
+		time.Sleep(time.Minute)
+		n.record("north", "sites", "r:total = sum(load)", "r:node = sum by (node) (load)", "r:site = "+loadBySite, `r:berlin = sum(load{node="berlin"})`)
+		time.Sleep(10 * time.Second)
+		n.expectSeries(time.Minute, map[string]string{"r:total": "?", "r:berlin": "?", "sum(r:node)": "=10 ?", `r:node{node="bonn"}`: "=10", "r:site": "bonn=10 ?"})
+
+		n.Heal("berlin", "north")
+		n.expectSeries(2*time.Minute, map[string]string{"r:total": "=20", "r:berlin": "=10", "sum(r:node)": "=20"})
 	})
 }
 

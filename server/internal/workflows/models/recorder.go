@@ -24,6 +24,10 @@ import (
 // clockCheckEvery is how soon a recorder notices that the clock was changed.
 const clockCheckEvery = 500 * time.Millisecond
 
+// maxNeverRecorded is how many series one evaluation may create only to mark them as held back. A
+// rule that filters may otherwise fill its receiver with series that would never have had a value.
+const maxNeverRecorded = 1000
+
 // recorder evaluates the recording rules of one model, in order and for the same time, so that each
 // reads the results of those before it. A series that a rule no longer returns is marked stale,
 // unless missing input may be the cause: see qualityOf.
@@ -150,7 +154,8 @@ func (r *recorder) query(ctx context.Context, rule *series.Recording, at time.Ti
 }
 
 // markIncomplete sets the quality of the results that lack input. It also adds the series that may be
-// missing from the results for that reason, so that no reader concludes that they have ended.
+// missing from the results for that reason, so that no reader concludes that they have ended. That
+// includes those that it has never recorded, since the nodes above see nothing but its series.
 func (r *recorder) markIncomplete(ctx context.Context, receiver *tree.Context, i int, results map[string]result, lacks *lineage.Lacks) (err error) {
 	rule := &r.records.rules[i]
 	if r.m.reads(rule, rule) { // it would find its own marks, and never recover
@@ -162,15 +167,28 @@ func (r *recorder) markIncomplete(ctx context.Context, receiver *tree.Context, i
 	if before == nil {
 		before, err = r.earlierSeries(ctx, receiver, rule)
 	}
+	expected := map[string]map[string]string{}
+	for _, set := range lacks.Determined() {
+		set = labels.NewBuilder(labels.FromMap(set)).Set(labelName, rule.Name).Labels().Map()
+		if qualityOf(lacks.Of(set)) == model.QualityHeldBack {
+			expected[labels.FromMap(set).String()] = set
+		}
+	}
 	for key, s := range results {
 		if s.quality = qualityOf(lacks.Of(s.labels)); s.quality == model.QualityHeldBack {
+			expected[key] = s.labels
 			delete(results, key)
 		} else {
 			results[key] = s
 		}
 	}
 
-	for key, set := range before {
+	maps.DeleteFunc(expected, func(key string, _ map[string]string) bool { return before[key] != nil })
+	if len(expected) > maxNeverRecorded {
+		clear(expected)
+	}
+	maps.Copy(expected, before)
+	for key, set := range expected {
 		if _, has := results[key]; has {
 			continue
 		}

@@ -119,6 +119,16 @@ func (l *Lacks) Of(labels map[string]string) (found []Lack) {
 	return found
 }
 
+// Determined returns the labels of the series that lack an input and whose labels are all known.
+func (l *Lacks) Determined() (found []map[string]string) {
+	for e := range l.all() {
+		if p := e.pattern; p.complete && len(p.names()) == len(p.labels) && !e.OnlyAdds {
+			found = append(found, p.labels)
+		}
+	}
+	return found
+}
+
 // Has reports whether any series lacks an input in this way.
 func (l *Lacks) Has(kind Kind) bool { return l != nil && l.kinds[kind] }
 
