@@ -74,3 +74,26 @@ func TestSilentSourceBlindsItsModel(t *testing.T) {
 		n.expect(time.Minute, "berlin")
 	})
 }
+
+func TestSilentInputOfAQueryBlindsAMountedModel(t *testing.T) {
+	needs.Time(t)
+	for name, selector := range map[string]string{"path": `level{path='/devices/tank/values'}`, "others": `level{path!='/devices/spare/values'}`} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			inColdRoom(t, func(n *alertNetwork, _ *coldRoom) {
+				for _, device := range []string{"/devices/tank", "/devices/spare"} {
+					n.create("berlin", device, "push", "stale_after=3m", "offline_after=0s")
+					n.push(device, `{"level": -20}`)
+				}
+				n.create("berlin", "/models/tank", "model", `formulas=litres = promql("sum(`+selector+`) or vector(0)")`)
+				time.Sleep(10 * time.Second)
+				n.create("hq", "/alerts/full", "alert", "watch=/sites/berlin/models/tank:litres", "critical_at=1000")
+				for range 10 { // only the device that the query leaves out is silent
+					n.push("/devices/tank", `{"level": -20}`)
+					n.expect(2*time.Minute, "hq")
+				}
+				n.expect(14*time.Minute, "hq", "tank: litres is computed from a value that has stopped reporting, so its limit cannot raise an alert")
+			})
+		})
+	}
+}

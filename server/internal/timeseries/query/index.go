@@ -36,7 +36,7 @@ type index struct {
 func (x *index) candidates(t *tree.Tree, s *selector) (found []model.Path) {
 	text, onePath := exactValue(s.path)
 	if path, err := model.ParsePath(text); onePath && err == nil {
-		found = append(found, path)
+		found = append(found, s.inTree(path))
 	}
 	if onePath && s.mode == asVariables {
 		return found

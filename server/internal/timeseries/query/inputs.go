@@ -143,6 +143,22 @@ func (e *Engine) inputs(who access.Principal, limit int, s Selectors) ([]variabl
 	return found, err
 }
 
+// InputsBelow returns the address and the kind of up to MaxSeries variables that a query selects at the
+// node whose tree is at root.
+func (e *Engine) InputsBelow(who access.Principal, root model.Path, s Selectors) (all []Input) {
+	for _, matchers := range s {
+		e.eachBelow(who, root, matchers, func(v *variable) bool {
+			here := *v.origin
+			here.path, _ = root.Join(v.path) // it was found there
+			if found := (variable{v.Variable, &here}); !e.isAbsent(found) {
+				all = append(all, Input{Address: found.address(), Kind: v.kind})
+			}
+			return len(all) < MaxSeries
+		})
+	}
+	return all
+}
+
 // isAbsent reports whether a variable is a scraped series that its target no longer has. It counts as removed.
 func (e *Engine) isAbsent(v variable) bool {
 	if v.kind != devices.KindScraped {

@@ -145,7 +145,13 @@ func (v *variable) refutes(matchers []*labels.Matcher) bool {
 // each visits the numeric variables that a principal may see and that match, in the order of their paths,
 // until visit returns false.
 func (e *Engine) each(who access.Principal, matchers []*labels.Matcher, visit func(*variable) bool) {
+	e.eachBelow(who, model.Root, matchers, visit)
+}
+
+// eachBelow is each for the tree that is mounted at root. Paths are those of its owner.
+func (e *Engine) eachBelow(who access.Principal, root model.Path, matchers []*labels.Matcher, visit func(*variable) bool) {
 	for _, s := range e.selectorsOf(matchers) {
+		s.root = root
 		if e.eachLive(who, s, visit) && s.histogram == "" {
 			return
 		}
@@ -160,7 +166,9 @@ func (e *Engine) eachLive(who access.Principal, s *selector, visit func(*variabl
 	var found []variable
 	var contexts [][2]int32 // the range in found of each context's variables
 	for _, path := range e.index.candidates(e.cfg.Tree, s) {
-		if !s.mayOwn && !matchAll(s.path, path.String()) || !decider.MayMatchBelow(who, path.Parent()) {
+		relative, inside := s.root.Below(path)
+		mayMatch := inside && (s.mayOwn || matchAll(s.path, relative.String()))
+		if !mayMatch || !decider.MayMatchBelow(who, path.Parent()) {
 			continue
 		}
 		c, exists := e.cfg.Tree.Lookup(path)
@@ -168,6 +176,7 @@ func (e *Engine) eachLive(who access.Principal, s *selector, visit func(*variabl
 			continue
 		}
 		from, before := e.originOf(&c), len(found)
+		c.Path, from.path = relative, relative
 		if !s.mayOwn && !(&variable{origin: &from}).matchesOrigin(s.context) {
 			continue
 		}
@@ -178,7 +187,7 @@ func (e *Engine) eachLive(who access.Principal, s *selector, visit func(*variabl
 	}
 
 	sees := func(v *variable) bool {
-		entity := access.Entity{Path: v.path, Kind: v.kind, Name: v.Name, Sort: model.EntryVariable}
+		entity := access.Entity{Path: s.inTree(v.path), Kind: v.kind, Name: v.Name, Sort: model.EntryVariable}
 		return decider.Decide(access.Question{Principal: who, Entity: entity, Need: model.RightView}).Allowed
 	}
 	for i := 0; s.mayOwn && i < len(found); i++ {

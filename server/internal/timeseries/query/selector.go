@@ -27,6 +27,7 @@ const (
 type selector struct {
 	name, path, context, tags []*labels.Matcher
 
+	root            model.Path // of the tree whose paths the matchers and the found variables have
 	mode            mode
 	mentioned       map[string]bool   // the labels that the query mentions
 	mentionsBuiltIn bool              // it mentions a built-in label
@@ -90,6 +91,14 @@ func (e *Engine) floatSelectorsOf(matchers []*labels.Matcher) []*selector {
 	second := new(selectorOf(matchers))
 	second.mode = asRenamed
 	return []*selector{s, second}
+}
+
+// inTree converts a path that is relative to the selector's root.
+func (s *selector) inTree(path model.Path) model.Path {
+	if !s.root.IsRoot() {
+		path, _ = s.root.Join(path) // the root, which has no series, if it is too long
+	}
+	return path
 }
 
 // mentionsTarget reports whether the query mentions job or instance.

@@ -24,7 +24,7 @@ type sourceSearch struct {
 }
 
 // Sources lists the variables that a result of a model is computed from, through any other models, as
-// far as a principal may see them. For a mounted model, it omits what the model's queries select.
+// far as a principal may see them.
 func (m *Models) Sources(who access.Principal, result model.Address) []series.ModelSource {
 	d := m.Decider()
 	s := sourceSearch{Models: m, who: who, decider: d, tags: tags.NewReader(m.Tree, d, who), visited: map[model.Address]bool{}}
@@ -65,10 +65,9 @@ func (s *sourceSearch) selectedBy(c *tree.Context, in *input) (all []series.Mode
 	switch {
 	case in.Sort == formula.Earlier:
 		return []series.ModelSource{{Address: model.Address{Path: c.Path, Name: in.Text}, Kind: kind}}
-	case in.Sort == formula.PromQL && !controller.Own(c):
-		return nil
 	case in.Sort == formula.PromQL:
-		inputs, _ := s.Query.AllInputs(s.who, in.selectors) // the model fails too, which shows in its result
+		root, _ := model.ParsePath(s.mountOf(c)) // the root if it is empty
+		inputs := s.Query.InputsBelow(s.who, root, in.selectors)
 		for i := range inputs {
 			all = append(all, series.ModelSource{Address: inputs[i].Address, Kind: inputs[i].Kind, Wildcard: true})
 		}
