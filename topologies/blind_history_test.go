@@ -69,3 +69,21 @@ func TestNightlyPauseInHistoryIsNormal(t *testing.T) {
 		n.expect(10*time.Minute, "berlin", "room: temperature of c has no reading, so its limit cannot raise an alert")
 	})
 }
+
+func TestLaterImportIsLearned(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	inColdRoom(t, func(n *alertNetwork, _ *coldRoom) {
+		const level = "/devices/tank/values:level"
+		n.create("berlin", "/devices/tank", "push", "offline_after=0s")
+		n.push("/devices/tank", `{"level": -20}`)
+		n.limit("low", level)
+		n.importPast(level, 2*time.Minute, func(time.Duration) string { return "" })
+		a := n.expect(15*time.Minute, "berlin", "tank: level has stopped reporting, so its limit cannot raise an alert")[0]
+
+		n.do("berlin", "clear", a)
+		time.Sleep(time.Minute)
+		n.importPast(level, 3*time.Minute, func(time.Duration) string { return "" })
+		n.expect(30*time.Minute, "berlin")
+	})
+}

@@ -90,6 +90,8 @@ type History struct {
 	recent          *recent.Copy
 	listing         chan struct{} // a lock, held while changed series are listed and for a pause afterwards
 
+	onImport atomic.Pointer[func(model.Address)]
+
 	forecast      atomic.Pointer[plan.Forecast]
 	limitsChanged chan struct{}
 }

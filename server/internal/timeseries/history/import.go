@@ -18,6 +18,9 @@ import (
 
 const maxImported, maxFollowing = 20_000, 1_000_000_000
 
+// OnImport sets the function that is called after samples of a variable have been imported.
+func (h *History) OnImport(notify func(model.Address)) { h.onImport.Store(&notify) }
+
 // ImportHistory adds past samples to an own variable. All are checked before any is stored.
 func (h *History) ImportHistory(ctx context.Context, wire *apiv1.ImportHistoryRequest) (*apiv1.ImportHistoryResponse, error) {
 	const op = "history import"
@@ -77,6 +80,9 @@ func (h *History) ImportHistory(ctx context.Context, wire *apiv1.ImportHistoryRe
 	}
 	if !dryRun {
 		h.noteImport(ctx, points)
+	}
+	if notify := h.onImport.Load(); notify != nil && !dryRun {
+		(*notify)(at)
 	}
 	samples := 0
 	for _, s := range given {

@@ -34,6 +34,8 @@ func (m *Monitor) Conclude() []Finding {
 		}
 	}
 
+	clear(m.imported)
+
 	var found []Finding
 	for source, reviews := range bySource {
 		m.markNewlyBlind(reviews)
@@ -109,6 +111,7 @@ func (m *Monitor) applyObservation(r *review, t *tracker, s observation) {
 	}
 
 	length, allowed, cause := t.allowance(s, &r.condition)
+	m.followImports(t)
 	if m.needsHistory(t, length, allowed) {
 		t.seeding = true
 		m.unseeded = append(m.unseeded, t)

@@ -51,15 +51,16 @@ type Monitor struct {
 
 	unsaved  map[string]*tracker // by the keys of their records; nil deletes one
 	unseeded []*tracker
-	save     chan struct{} // capacity 1
-	seed     chan struct{} // capacity 1
+	imported map[model.Address]bool // the values whose history has grown since the last scan
+	save     chan struct{}          // capacity 1
+	seed     chan struct{}          // capacity 1
 }
 
 // New makes a Monitor that knows no value. Callers hold the lock while they use the monitor or a Handle,
 // and its own tasks take it themselves.
 func New(cfg Config, lock sync.Locker) *Monitor {
 	return &Monitor{
-		Config: cfg, lock: lock, equipment: map[equipmentKey]*equipment{}, unsaved: map[string]*tracker{},
+		Config: cfg, lock: lock, equipment: map[equipmentKey]*equipment{}, unsaved: map[string]*tracker{}, imported: map[model.Address]bool{},
 		save: make(chan struct{}, 1), seed: make(chan struct{}, 1),
 	}
 }

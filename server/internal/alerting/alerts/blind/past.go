@@ -112,6 +112,12 @@ func (m *Monitor) replayHistory(ctx context.Context, who access.Principal, at mo
 
 // RunSeeding lets trackers learn from history, one at a time, until ctx ends.
 func (m *Monitor) RunSeeding(ctx context.Context) error {
+	m.History.OnImport(func(at model.Address) {
+		m.lock.Lock()
+		defer m.lock.Unlock()
+		m.imported[at] = true
+	})
+
 	for {
 		select {
 		case <-m.seed:
@@ -126,6 +132,16 @@ func (m *Monitor) RunSeeding(ctx context.Context) error {
 		for i := 0; i < len(waiting) && ctx.Err() == nil; i++ {
 			m.seedOne(ctx, waiting[i])
 		}
+	}
+}
+
+// followImports lets a tracker learn again after an import. An import does not bring back a value
+// whose loss was accepted.
+func (m *Monitor) followImports(t *tracker) {
+	t.outdated = t.outdated || m.imported[t.at]
+	if t.outdated && !t.seeding {
+		t.outdated = false
+		t.Seeded = t.Seeded && !t.WasGood
 	}
 }
 

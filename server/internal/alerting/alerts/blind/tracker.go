@@ -60,6 +60,7 @@ type tracker struct {
 	unseen   time.Duration // how long it has been left out of scans, although it exists
 	present  bool          // it has existed since its source last changed its state
 	seeding  bool
+	outdated bool // history was imported after its seeding began
 	dropped  bool
 
 	key   string // of its record; empty if it has none
