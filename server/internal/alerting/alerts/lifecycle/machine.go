@@ -211,7 +211,7 @@ func (m *Machine) raise(s Step) {
 			}
 			m.close(s, "raised again")
 		}
-		r.Predecessors = Predecessors{Previous: old.End(), Earlier: old.recoveries()}
+		r.Predecessors = old.predecessorsOfNext()
 		if m.shelvedUntil() > s.Now && !isReplaced {
 			r.ShelvedAt = old.ShelvedAt
 			r.Shelf = old.shelf(old.Severity)

@@ -171,6 +171,8 @@ type Marks struct {
 type Predecessors struct {
 	Previous End        `json:"previous,omitzero"` // for a tier that missed the end of the last occurrence
 	Earlier  Recoveries `json:"earlier,omitzero"`  // for one that missed several
+	// Interrupted are the latest runs before Earlier, each ended by an occurrence that was withdrawn.
+	Interrupted []Recoveries `json:"interrupted,omitempty"`
 }
 
 // Handling is what users have done about an alert.

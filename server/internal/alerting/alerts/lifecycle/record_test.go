@@ -74,6 +74,7 @@ func fullRecord() *Record {
 	r.Recovered = "recovered"
 	r.Previous = End{ID: "previous", At: 14, Withdrawn: true, Reason: "reason"}
 	r.Earlier = Recoveries{Since: 15, Until: 16}
+	r.Interrupted = []Recoveries{{Since: 30, Until: 31}}
 	r.SetBack = 17
 
 	r.AcknowledgedBy = "alice@hq"

@@ -15,6 +15,8 @@ import (
 const (
 	RetainFor   = 14 * 24 * time.Hour
 	MaxRetained = 2000
+	// maxInterrupted limits Predecessors.Interrupted.
+	maxInterrupted = 8
 )
 
 // Recoveries is a run of consecutive occurrences that have all cleared. It has a constant size however
@@ -24,31 +26,45 @@ type Recoveries struct {
 	Until model.Time `json:"until"` // when the last cleared
 }
 
-// recoveries returns the run that ends with this occurrence, which is over.
-func (r *Record) recoveries() Recoveries {
-	end := r.End()
-	if end.Withdrawn {
-		return Recoveries{}
+// predecessorsOfNext returns the Predecessors of the occurrence after this one, which is over.
+func (r *Record) predecessorsOfNext() Predecessors {
+	next := Predecessors{Previous: r.End(), Interrupted: r.Interrupted}
+	if !next.Previous.Withdrawn {
+		next.Earlier = Recoveries{Since: cmp.Or(r.Earlier.Since, r.Since), Until: next.Previous.At}
+	} else if r.Earlier.Since != 0 {
+		runs := r.runs()
+		next.Interrupted = runs[max(0, len(runs)-maxInterrupted):]
 	}
-	return Recoveries{Since: cmp.Or(r.Earlier.Since, r.Since), Until: end.At}
+	return next
+}
+
+// runs returns the known runs of earlier occurrences that have cleared, oldest first.
+func (p *Predecessors) runs() []Recoveries {
+	if p.Earlier.Since == 0 {
+		return p.Interrupted
+	}
+	return append(slices.Clip(p.Interrupted), p.Earlier)
 }
 
 // EndOfEarlier returns the end of an earlier occurrence of the same alert, if that is known to have
 // cleared.
 func (r *Record) EndOfEarlier(id string) (End, bool) {
 	second, valid := TimeOfID(id)
-	raised, run := model.TimeOf(second.Add(time.Second))-1, r.Earlier // raised is an upper bound
-	inRun := run.Since != 0 && run.Since <= raised && raised <= run.Until
-	if !valid || !inRun {
-		return End{}, false
+	raised := model.TimeOf(second.Add(time.Second)) - 1 // an upper bound
+	for _, run := range r.runs() {
+		if valid && run.Since <= raised && raised <= run.Until {
+			return End{ID: id, At: run.Until, Reason: "it cleared while this node was cut off, and has recurred since"}, true
+		}
 	}
-	return End{ID: id, At: run.Until, Reason: "it cleared while this node was cut off, and has recurred since"}, true
+	return End{}, false
 }
 
 // TellsOfRecovery reports whether a closed record shows a recent recovery, and so is worth
 // retaining for other tiers.
 func (r *Record) TellsOfRecovery(now model.Time) bool {
+	isRecent := func(run Recoveries) bool { return time.Duration(now-run.Until).Abs() < RetainFor }
 	recovered := !r.Active || r.Previous.ID != "" && !r.Previous.Withdrawn
+	recovered = recovered || slices.ContainsFunc(r.Interrupted, isRecent)
 	return recovered && !r.Local && time.Duration(now-r.ClosedAt).Abs() < RetainFor
 }
 

@@ -27,6 +27,35 @@ func TestRecordTellsOfEarlierRecoveries(t *testing.T) {
 	}
 }
 
+func TestRecoveryOutlastsLaterWithdrawals(t *testing.T) {
+	r := newRig(Policy{})
+	var cleared, withdrawn []string
+	for range maxInterrupted + 1 {
+		r.play(t, "1h high")
+		cleared = append(cleared, r.Record.ID)
+		r.play(t, "1m low")
+		for range 2 {
+			r.play(t, "1h high 1m")
+			withdrawn = append(withdrawn, r.Record.ID)
+			r.Retire(r.step(), "its definition was disabled")
+		}
+	}
+
+	for i, id := range cleared {
+		if _, known := r.Record.EndOfEarlier(id); known != (i > 0) {
+			t.Errorf("the recovery %d is known: %v", i, known)
+		}
+	}
+	for _, id := range withdrawn {
+		if end, known := r.Record.EndOfEarlier(id); known {
+			t.Errorf("%s has not cleared: %+v", id, end)
+		}
+	}
+	if !r.Record.TellsOfRecovery(r.now) {
+		t.Error("it is not retained")
+	}
+}
+
 func TestRecoveryIsRetainedForTwoWeeks(t *testing.T) {
 	r := newRig(Policy{})
 	r.play(t, "high 1m low 335h")
