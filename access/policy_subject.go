@@ -139,10 +139,14 @@ func (rules ruleList) decide(e *Entity, ahead ruleList, own verdict) verdict {
 // onAlert decides for an alert or one of its transitions.
 func (rules ruleList) onAlert(e *Entity, own verdict) verdict {
 	s := e.Subject
-	// The alert is hidden if any context that it names is.
+	// The alert is hidden if any context that it names is, or, if it is divisible, all are.
+	hiddenNames := 0
 	for _, path := range s.Named {
 		if r := rules.matchNamed(path); r.denies() || max(r.right, own.right) == model.RightNone {
-			return verdict{rule: r.number}
+			hiddenNames++
+			if !s.Divisible || hiddenNames == len(s.Named) {
+				return verdict{rule: r.number}
+			}
 		}
 	}
 

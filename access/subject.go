@@ -41,6 +41,9 @@ type Subject struct {
 	// Named are further contexts whose paths appear in a finding or in the message of an alert, and
 	// those from which an alert's value is computed. See also NameAllBelow.
 	Named []model.Path
+	// Divisible marks an alert that holds for each of Named by itself. It is hidden only if all of
+	// them are, and its texts must be masked if any is.
+	Divisible bool
 	// Sources are further contexts whose values or labels a text shows. Unlike with Named, a right on
 	// the alert's own path does not stand in for a right on them. See also NameAllBelow.
 	Sources []model.Path

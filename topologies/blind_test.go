@@ -90,12 +90,14 @@ links:
 users:
   hq:
     partial: [{pattern: "/sites/berlin/devices/room/probes/a/**", right: none}, {pattern: "/**", right: view}]
+    neither: [{pattern: "/sites/berlin/devices/room/probes/**", right: none}, {pattern: "/**", right: view}]
 `
 
 const (
 	probeA     = "/devices/room/probes/a:temperature"
 	everyProbe = "/devices/room/probes/*:temperature"
 	blindA     = "room: temperature of a has no reading, so its limit cannot raise an alert"
+	onlyB      = "room: a limit on probes/b cannot raise an alert (further details are hidden)"
 )
 
 // inColdRoom runs f with a room at berlin whose probes a and b work, and whose probe c never has.
@@ -164,7 +166,10 @@ func TestBlindLimitIsOneAlertForItsDevice(t *testing.T) {
 		room.read("b", degrees(math.NaN()))
 		const both = "room: temperature of a has no reading and temperature of b is not a number, so their limits cannot raise an alert"
 		n.expect(6*time.Minute, "hq", both)
-		n.expect(0, "partial@hq")
+		masked := n.expect(0, "partial@hq", onlyB)[0]
+		n.omits("its record", fmt.Sprint(n.get("partial@hq", masked.GetContext()+":state")), "probes/a", "of a")
+		n.expect(0, "neither@hq")
+		n.contains("what hides it at release 0.6.0", fmt.Sprint(n.get("hq", masked.GetContext()+":state")), `"named":["/devices/room/probes/a","/devices/room/probes/b"]`)
 
 		n.restart("berlin")
 		n.same("the ID after a restart", n.expect(3*time.Minute, "berlin", both)[0].GetId(), a.GetId())
@@ -176,6 +181,41 @@ func TestBlindLimitIsOneAlertForItsDevice(t *testing.T) {
 		if timeline := n.timeline("berlin", a.GetId()); !strings.Contains(timeline, "cleared") {
 			n.Errorf("the timeline is %s", timeline)
 		}
+	})
+}
+
+func TestRouteAndExportGetTheBlindPartsThatTheyMaySee(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	routed, exported := newTold(t), newTold(t)
+	const all = `{pattern: "/**", right: configure}`
+	tiers := strings.Replace(coldTiers, "users:", `  - {provider: berlin, consumer: partner, dials: provider, export: {paths: ["/devices/room", "/devices/room/probes/b/**"], related: true, right: view}, mount: /berlin, events: none}
+users:`, 1)
+	tiers = strings.Replace(tiers, "  hq: {}", "  hq: {}\n  partner: {}", 1)
+	tiers = strings.Replace(tiers, `{pattern: "/**", right: view}`, all, 1)
+	room := &coldRoom{probes: map[string]devices.Update{"a": degrees(-20), "b": degrees(-20)}}
+	inNetworkWith(t, tiers, room, func(n *alertNetwork) {
+		n.create("hq", "/channels/hook", "webhook", "url="+routed.URL)
+		n.create("partial@hq", "/routes/hook", "route", "channel=/channels/hook", "gather=0s")
+		n.create("partner", "/channels/hook", "webhook", "url="+exported.URL)
+		n.create("partner", "/routes/hook", "route", "channel=/channels/hook", "gather=0s")
+		time.Sleep(time.Minute)
+		n.limit("warm", everyProbe)
+
+		room.read("a", noReading)
+		room.read("b", noReading)
+		a := n.expect(7*time.Minute, "partner", onlyB)[0]
+		record := fmt.Sprint(n.get("partner", a.GetContext()+":state"))
+		n.omits("the exported record", record, "probes/a", "of a")
+		n.contains("the exported record", record, `"blinded":[{"definition":"/alerts/warm","path":"/devices/room/probes/b"`)
+		routed.expect(n, 0, "raised "+onlyB)
+		exported.expect(n, 0, "raised "+onlyB)
+
+		n.restart("hq")
+		room.read("a", degrees(-20))
+		room.read("b", degrees(-20))
+		routed.expect(n, 3*time.Minute, "resolved "+onlyB)
+		exported.expect(n, 0, "resolved "+onlyB)
 	})
 }
 

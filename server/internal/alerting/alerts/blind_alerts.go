@@ -110,11 +110,11 @@ func (e *engine) raiseBlind(in *instance, f *blind.Finding) {
 	describe := func(r *lifecycle.Record) {
 		r.Message = lifecycle.Shorten(e.labelOf(in.path)+": "+f.Text, lifecycle.MaxMessageBytes)
 		r.Blinded = f.Limits
-		r.Named = f.Named
+		r.Named, r.Divisible = f.Named, len(f.Named) > 1
 		r.Local = in.def.local || f.Local
 		if in.key == overflowKey {
 			r.Message = overflowMessage(in.def)
-			r.Named = nil
+			r.Named, r.Divisible = nil, false
 			r.Blinded = nil
 		}
 	}
@@ -146,7 +146,7 @@ func (e *engine) raiseBlind(in *instance, f *blind.Finding) {
 	if f.Worse && r.Worsened == before.Worsened {
 		in.Worsen(step, "a further value is blind") // the timeline outlasts Named
 	}
-	if r.Message != before.Message || !slices.Equal(r.Blinded, before.Blinded) {
+	if r.Message != before.Message || !slices.Equal(r.Blinded, before.Blinded) || !slices.Equal(r.Named, before.Named) {
 		e.markDirty(in)
 	}
 	e.schedule(in)

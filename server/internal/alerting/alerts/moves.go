@@ -119,6 +119,7 @@ func (e *engine) relocate(in *instance, to model.Path) {
 func (e *engine) hideWith(in *instance, path model.Path) {
 	if r := in.Record; !slices.Contains(r.Named, path) {
 		r.Named = append(slices.Clip(r.Named), path)
+		r.Divisible = false
 		e.markDirty(in)
 	}
 }

@@ -44,7 +44,7 @@ func (d *dispatcher) apply(changes []alerts.Change) {
 		if c.Closed {
 			delete(d.open, c.After.ID)
 		}
-		if c.Closed && (len(d.routes) > 0 || len(c.After.Sources) > 0) {
+		if c.Closed && (len(d.routes) > 0 || c.After.MayBeMasked()) {
 			d.closed[c.After.ID] = c.After
 		}
 		delete(d.vanished, c.After.ID)
@@ -126,7 +126,7 @@ func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
 		}
 	}
 
-	if len(a.Sources) > 0 {
+	if a.MayBeMasked() {
 		o.mask = func(r *route, sent *Alert) {
 			_, rights := s.authorshipOf(r)
 			maskSources(sent, a, reader{rights, r.author.Principal})

@@ -131,7 +131,7 @@ func (d *dispatcher) forgetClosed() {
 				return false
 			}
 		}
-		if !queued[id] && len(a.Sources) > 0 && d.open[id] == nil {
+		if !queued[id] && a.MayBeMasked() && d.open[id] == nil {
 			d.queue.journal[maskedPrefix+id] = nil
 		}
 		return !queued[id]

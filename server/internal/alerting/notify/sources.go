@@ -19,7 +19,7 @@ func maskSources(sent *Alert, full *alerts.Alert, r reader) {
 	}
 }
 
-// maskedAlert is the stored form of an alert that has sources. Routes store their texts unmasked, and
+// maskedAlert is the stored form of an alert that has sources or parts. Routes store their texts unmasked, and
 // after a restart the alert itself may be gone, so this decides who gets those texts.
 type maskedAlert struct {
 	Path        model.Path        `json:"path"`
@@ -32,15 +32,16 @@ type maskedAlert struct {
 	Labels      map[string]string `json:"labels,omitempty"`
 	Description string            `json:"description,omitempty"`
 	Runbook     string            `json:"runbook,omitempty"`
+	Divisible   bool              `json:"divisible,omitempty"`
 }
 
-// encodeMasked returns nil for no alert, and for one without sources.
+// encodeMasked returns nil for no alert, and for one that every reader gets whole.
 func encodeMasked(a *alerts.Alert) []byte {
-	if a == nil || len(a.Sources) == 0 {
+	if a == nil || !a.MayBeMasked() {
 		return nil
 	}
 	a = a.Masked()
-	return marshal(maskedAlert{a.Path, a.Definition, a.Context, a.Root, a.Named, a.Sources, a.Label, a.Labels, a.Description, a.Runbook})
+	return marshal(maskedAlert{a.Path, a.Definition, a.Context, a.Root, a.Named, a.Sources, a.Label, a.Labels, a.Description, a.Runbook, a.Divisible})
 }
 
 // journalSources stores the masked form of an alert if it has changed. forgetClosed deletes it.
@@ -59,7 +60,7 @@ func (d *dispatcher) restoreSources(id string, record []byte) error {
 	}
 	d.closed[id] = &alerts.Alert{
 		ID: id, Path: m.Path, Definition: m.Definition, Context: m.Context, Root: m.Root, Named: m.Named, Sources: m.Sources,
-		Label: m.Label, Labels: m.Labels, Description: m.Description, Runbook: m.Runbook,
+		Label: m.Label, Labels: m.Labels, Description: m.Description, Runbook: m.Runbook, Divisible: m.Divisible,
 	}
 	return nil
 }

@@ -97,6 +97,7 @@ func (m *masking) apply() {
 		m.replacePath(name, func(window model.Path) model.Path { return m.Window(subject.Root, window) })
 	}
 	m.maskSources()
+	m.maskParts()
 	m.maskSites()
 	m.maskTimeline()
 }

@@ -46,7 +46,7 @@ func (x *Index) readAlert(c *tree.Context, root model.Path) access.Subject {
 	var record struct {
 		Definition, Path string
 		Covers, Named    []string
-		Stray            bool
+		Stray, Divisible bool
 	}
 	state := c.SettingNamed("state").Text()
 	if head, _, found := strings.Cut(state, `,"key":`); found && !strings.Contains(head, LinkDown) {
@@ -66,7 +66,9 @@ func (x *Index) readAlert(c *tree.Context, root model.Path) access.Subject {
 	if record.Stray {
 		x.noteStray(below(root, record.Path))
 	}
-	return x.alert(root, below(root, record.Definition), record.Path, record.Covers, record.Named)
+	s := x.alert(root, below(root, record.Definition), record.Path, record.Covers, record.Named)
+	s.Divisible = record.Divisible
+	return s
 }
 
 func (x *Index) definitionAbove(path, root model.Path) model.Path {

@@ -115,7 +115,7 @@ func (s Sight) Transition(alert access.Entity, kind, text string) string {
 	}
 	if target, names := targetIn(root, kind, text); names {
 		subject := *alert.Subject
-		subject.Named = append(slices.Clip(subject.Named), target)
+		subject.Named, subject.Divisible = append(slices.Clip(subject.Named), target), false
 		alert.Subject = &subject
 		if !s.Sees(alert) {
 			return "its target is hidden"

@@ -3,6 +3,7 @@ package blind
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -26,7 +27,7 @@ type Finding struct {
 	Worse     bool // a further value is blind
 
 	Limits []lifecycle.Blinded
-	Named  []model.Path // what Text and Limits name besides the subject
+	Named  []model.Path // the parts that Text and Limits name; empty if that is only the subject
 	Local  bool
 	Behind model.Path // the outage that explains it, or the root
 }
@@ -148,8 +149,8 @@ func enumerate(texts []string) string {
 }
 
 // describe sets Limits, Named and Local, which decide who gets and sees the alert. With too many
-// paths, the limits are listed for the subject instead, and a user must be allowed to see
-// everything below it.
+// paths, the limits are listed for the subject instead, and only a user who may see everything
+// below it gets the whole text.
 func (f *Finding) describe(values []*tracker) {
 	f.Local = true
 	limits, paths := map[lifecycle.Blinded]bool{}, map[model.Path]bool{}
@@ -169,15 +170,14 @@ func (f *Finding) describe(values []*tracker) {
 			limits[limit] = true
 			f.Limits = append(f.Limits, limit)
 		}
-		if limit.Path != f.Subject && !slices.Contains(f.Named, limit.Path) {
-			f.Named = append(f.Named, limit.Path)
-		}
-	}
-	if tooMany {
-		f.Named = []model.Path{access.NameAllBelow(f.Subject)}
 	}
 
-	slices.SortFunc(f.Named, model.Path.Compare)
+	f.Named = slices.SortedFunc(maps.Keys(paths), model.Path.Compare)
+	if tooMany {
+		f.Named = append(f.Named[:lifecycle.MaxBlindedPaths], access.NameAllBelow(f.Subject))
+	} else if len(paths) == 1 && paths[f.Subject] {
+		f.Named = nil
+	}
 	slices.SortFunc(f.Limits, func(a, b lifecycle.Blinded) int {
 		return cmp.Or(a.Definition.Compare(b.Definition), a.Path.Compare(b.Path), strings.Compare(a.Check, b.Check))
 	})

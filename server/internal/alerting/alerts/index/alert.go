@@ -45,6 +45,7 @@ type Alert struct {
 	Named                []model.Path        // further contexts in its message
 	Sources              []model.Path        // other contexts whose values or labels it shows; see For
 	Blinded              []lifecycle.Blinded // the limits that it is about, if they can no longer be judged
+	Divisible            bool                // see access.Subject.Divisible, and For
 	stray                bool                // see subjects.FieldStray
 	unwatched            []model.Pattern     // for an alert about a failing definition: the patterns that it watches
 

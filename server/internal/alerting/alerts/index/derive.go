@@ -18,7 +18,7 @@ func (x *Index) derive(s *alertEntry, now model.Time) *Alert {
 		AcknowledgedBy: s.AcknowledgedBy, AcknowledgedAt: s.AcknowledgedAt, AssignedTo: s.AssignedTo, Pending: x.queued.pendingFor(s), record: s,
 		Root: s.root, Label: s.Label, Unit: s.Unit, Limit: s.Limit, Description: s.Description, Runbook: s.Runbook,
 		Covers: s.Covers, Worsened: s.Worsened, Levels: s.Levels, Quiet: s.Quiet, Current: lifecycle.Shorten(s.Current, lifecycle.MaxValueBytes), Missing: s.Missing,
-		Thresholds: s.Thresholds, Named: s.Named, Sources: s.Sources, stray: s.Stray, Blinded: s.Blinded, Peak: min(max(s.Severity, s.Peak.Severity), model.SeverityCritical),
+		Thresholds: s.Thresholds, Named: s.Named, Divisible: s.Divisible, Sources: s.Sources, stray: s.Stray, Blinded: s.Blinded, Peak: min(max(s.Severity, s.Peak.Severity), model.SeverityCritical),
 	}
 	if subject := x.Subjects.Of(s.context); subject != nil {
 		a.unwatched = subject.Patterns

@@ -27,20 +27,38 @@ func (a *Alert) IsCutOff() bool { return a.Definition.Base() == builtin.DeviceCu
 
 // Entity describes the alert for the authorizer.
 func (a *Alert) Entity() access.Entity {
-	subject := &access.Subject{Kind: access.KindOpenAlert, Root: a.Root, Path: a.Path, Named: a.Named, Patterns: a.unwatched}
+	subject := &access.Subject{Kind: access.KindOpenAlert, Root: a.Root, Path: a.Path, Named: a.Named, Divisible: a.Divisible, Patterns: a.unwatched}
 	if a.isLinkDown() {
 		subject.Sites = a.Covers
 	}
 	return access.Entity{Path: a.Context, Kind: access.KindOpenAlert, Subject: subject}
 }
 
-// For returns a visible alert as somebody may read it: without what it shows of hidden sources.
+// For returns a visible alert as somebody may read it: without what it shows of hidden sources
+// and parts.
 func (a *Alert) For(d *access.Decider, who access.Principal) *Alert {
+	if a.Divisible {
+		return a.withParts(subjects.SightOf(nil, d, who).VisibleParts(a.Entity(), a.Named))
+	}
 	if len(a.Sources) == 0 || subjects.SightOf(nil, d, who).SeesSources(a.Entity(), a.Sources) {
 		return a
 	}
 	return a.Masked()
 }
+
+// withParts returns a divisible alert for a reader who sees some of its parts.
+func (a *Alert) withParts(visible []model.Path) *Alert {
+	if len(visible) == len(a.Named) {
+		return a
+	}
+	shown := *a
+	shown.masked = true
+	shown.Message = subjects.PartsMessage(a.Label, a.Path, visible)
+	return &shown
+}
+
+// MayBeMasked reports whether For can change the alert.
+func (a *Alert) MayBeMasked() bool { return len(a.Sources) > 0 || a.Divisible }
 
 // Masked returns a copy of the alert without what it shows of its sources.
 func (a *Alert) Masked() *Alert {

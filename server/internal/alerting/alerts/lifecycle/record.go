@@ -75,9 +75,10 @@ type Identification struct {
 	Definition model.Path   `json:"definition"`
 	Path       model.Path   `json:"path"`
 	Variable   string       `json:"variable,omitempty"`
-	Named      []model.Path `json:"named,omitempty"` // other contexts in its message or value; package subjects parses only up to Key
-	Stray      bool         `json:"stray,omitempty"` // see subjects.FieldStray
-	Key        string       `json:"key"`             // identifies the alert within its definition
+	Named      []model.Path `json:"named,omitempty"`     // other contexts in its message or value; package subjects parses only up to Key
+	Divisible  bool         `json:"divisible,omitempty"` // see access.Subject.Divisible
+	Stray      bool         `json:"stray,omitempty"`     // see subjects.FieldStray
+	Key        string       `json:"key"`                 // identifies the alert within its definition
 
 	// Subject is the ID of the context at Path. Identity is the text whose digest is Key, if that
 	// text contains the path. Together they let the alert follow a move.

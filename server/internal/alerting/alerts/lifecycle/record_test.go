@@ -18,6 +18,7 @@ func fullRecord() *Record {
 	r.Path = model.MustPath("/devices/oven")
 	r.Variable = "temperature"
 	r.Named = []model.Path{model.MustPath("/devices/named")}
+	r.Divisible = true
 	r.Stray = true
 	r.Key = "key"
 	r.Subject = model.ContextID{Node: model.NodeID{1}, Number: 1}

@@ -105,7 +105,7 @@ func (m *Machine) worsen(s Step, text string) {
 		r.AcknowledgedAt = 0
 	}
 
-	if len(r.Sources) > 0 && text == r.Message { // the timeline is not masked
+	if (len(r.Sources) > 0 || r.Divisible) && text == r.Message { // the timeline is not masked
 		text = ""
 	}
 	r.Note(s, Entry{Kind: Worsened, Text: text})
