@@ -121,12 +121,6 @@ func (n *Node) allModules() []controller.Module {
 	n.env().Subjects.Handovers = n.history
 	n.peers.MoveSite = siteService.MoveSite
 	n.peers.IsNamed = siteService.IsNamed
-	coverageService := coverage.New(coverage.Config{
-		Env: n.env(), Router: n.router, Links: n.peers.Links, Backups: n.peers.Shelf, History: n.history, Checks: n.checks, Alerts: n.alerts, Notify: notifier,
-		OwnBackups: n.backups,
-	})
-	n.api.Coverage = coverageService
-	n.checks.Coverage = coverageService.Answer
 	deviceAlarms := devicealarms.New(devicealarms.Config{Env: n.env(), Alerts: n.alerts, Devices: n.devices, Logs: n.logs})
 	n.devices.Alarms = deviceAlarms
 	trials := sitetrial.New(sitetrial.Config{
@@ -142,6 +136,12 @@ func (n *Node) allModules() []controller.Module {
 	n.router.Changes = changeLog
 	n.audit.Replaced = changeLog.Replaced
 	n.api.Changes = changeLog
+	coverageService := coverage.New(coverage.Config{
+		Env: n.env(), Router: n.router, Links: n.peers.Links, Backups: n.peers.Shelf, History: n.history, Checks: n.checks, Alerts: n.alerts, Notify: notifier,
+		OwnBackups: n.backups, SetSince: changeLog.SetSince,
+	})
+	n.api.Coverage = coverageService
+	n.checks.Coverage = coverageService.Answer
 	return []controller.Module{
 		{Name: "folders", Kinds: []controller.Declaration{{Schema: controller.FolderSchema, Kind: controller.Kind{Controller: controller.Folders{}, Movable: true}}}},
 		n.commits.Module(),

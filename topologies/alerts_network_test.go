@@ -91,13 +91,24 @@ func (n *alertNetwork) at(place string) *Client {
 
 func (n *alertNetwork) restart(node string) {
 	n.Helper()
+	n.restartAfter(node, 0)
+}
+
+// signOut drops the clients of a node, whose sessions do not outlast a restart or a long wait.
+func (n *alertNetwork) signOut(node string) {
 	for place, c := range n.clients {
 		if strings.HasSuffix(place, node) {
 			c.Close()
 			delete(n.clients, place)
 		}
 	}
+}
+
+func (n *alertNetwork) restartAfter(node string, downtime time.Duration) {
+	n.Helper()
+	n.signOut(node)
 	n.must(n.Kill(node))
+	time.Sleep(downtime)
 	n.must(n.Restart(node))
 }
 

@@ -133,5 +133,13 @@ func TestCoverageOfDeadAndDisabledDevices(t *testing.T) {
 
 		n.set("berlin", "/devices/shop:enabled", "false")
 		n.expectHoles("berlin", "/", "watched", "")
+		n.restartAfter("berlin", 23*time.Hour)
+		n.expectHoles("berlin", "/", "watched", "")
+		n.set("berlin", "/devices/shop:timeout", "4s")
+		n.restartAfter("berlin", 2*time.Hour)
+		n.expectHoles("berlin", "/", "watched", "hole long-disabled 1")
+		n.set("berlin", "/devices/shop:enabled", "true")
+		n.set("berlin", "/devices/shop:enabled", "false")
+		n.expectHoles("berlin", "/", "watched", "")
 	})
 }

@@ -42,6 +42,9 @@ type Config struct {
 	Checks     *checks.Service
 	Alerts     *alerts.Service
 	Notify     *notify.Service
+
+	// SetSince returns since when the local contexts have had a value in a setting, where that is known.
+	SetSince func(ctx context.Context, setting string, value model.Value) (map[model.ContextID]model.Time, error)
 }
 
 // Every open console asks for the counts, and working them out asks every site. So they are cached.

@@ -22,7 +22,8 @@ type facts struct {
 	Raises      bool `json:"raises,omitempty"` // its failure raises an alert at some tier
 	Silenced    bool `json:"silenced,omitempty"`
 	// Tenant means that it belongs to a tenant, for whom the provider's hidden routes do not count.
-	Tenant bool `json:"tenant,omitempty"`
+	Tenant       bool `json:"tenant,omitempty"`
+	LongDisabled bool `json:"long_disabled,omitempty"`
 
 	Silence note              `json:"silence,omitzero"` // a limit is blind, or would not learn that its value has stopped
 	Limits  []unreportedLimit `json:"limits,omitempty"`

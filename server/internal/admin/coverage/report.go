@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"time"
 
 	"banyan/access"
-	"banyan/devices"
 	"banyan/internal/rest"
 	"banyan/model"
 	"banyan/server/internal/alerting/notify"
@@ -162,27 +160,18 @@ func (j *evaluator) device(e *entry, site *rest.CoverageEntry) rest.CoverageEntr
 	}
 	row.History = j.evaluate(e, e.Path, aspectHistory, e.History, defaultCause)
 
-	if disabled := e.SettingNamed(devices.SettingEnabled).Equal(model.Bool(false)); !disabled {
+	if !e.isDisabled() {
 		row.Checks = e.Checks
 		row.Definitions = e.Definitions
 		row.Watched = j.evaluate(e, e.Path, aspectWatched, watchedOf(e), causeOnlyReachability)
 		j.notified(e, e.Path, &row)
-	} else if j.longDisabled(e) {
+	} else if e.LongDisabled {
 		row.Watched = j.evaluate(e, e.Path, aspectWatched, evidence{}, causeDisabled)
 	}
 
 	site.Watched = worse(site.Watched, row.Watched)
 	site.History = worse(site.History, row.History)
 	return row
-}
-
-// forgottenAfter is how long a device can be disabled before it has probably been forgotten.
-const forgottenAfter = 24 * time.Hour
-
-func (j *evaluator) longDisabled(e *entry) bool {
-	since := j.Variable(e.Path, devices.VariableStateSince).Time()
-	disabled := j.Variable(e.Path, devices.VariableState).Text() == devices.StateDisabled
-	return disabled && since != 0 && j.Now().Sub(since.Std()) > forgottenAfter
 }
 
 func (j *evaluator) notified(e *entry, subject model.Path, row *rest.CoverageEntry) {

@@ -53,6 +53,7 @@ func (s *Service) survey(ctx context.Context, who access.Principal, path model.P
 	v.list()
 	v.askBelow(ctx)
 	v.addWatches()
+	v.addLongDisabled(ctx)
 	v.addReceivers(forecast)
 	v.addBackups()
 	v.addCopies()
