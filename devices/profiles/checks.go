@@ -258,8 +258,10 @@ func level(s *Source, key string, l Level, threshold, when, limit string, numeri
 func (c *DeviceCheck) validate(s *Source) {
 	warning, critical := c.Warning.Threshold, c.Critical.Threshold
 	twoThresholds := warning != nil && critical != nil && *warning != *critical
+	hasLevel := c.Warning != Level{} || c.Critical != Level{}
+	learnsItsLevel := c.Peak || c.Unchanging
 	switch {
-	case c.Warning == Level{} && c.Critical == Level{} && !c.Peak && !c.Unchanging:
+	case !hasLevel && !learnsItsLevel:
 		s.Fault("", "add ok, warning, critical, warning_when or critical_when", "it can never fail")
 	case twoThresholds && (*warning > *critical) != c.Below:
 		s.Fault("warning", "give both thresholds, and below: true if low values are bad", "critical (%g) is reached before warning (%g)", *critical, *warning)
