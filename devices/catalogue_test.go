@@ -146,3 +146,18 @@ func TestPacketLossCheck(t *testing.T) {
 		}
 	}
 }
+
+func TestPingLatencyCheck(t *testing.T) {
+	driver := ping.Driver{}
+	record := devicetest.NewRecorder(driver.Schema())
+	var checker devicetest.Checker
+	for _, c := range []struct {
+		milliseconds time.Duration
+		want         string
+	}{{600, ""}, {20, ""}, {600, "rtt_avg ping-latency warning"}, {90, ""}} {
+		record.Publish([]devices.Update{{Variable: driver.Schema().VariableIndex("rtt_avg"), Value: model.Duration(c.milliseconds * time.Millisecond), Source: model.TimeOf(time.Now())}})
+		if got := checker.Failing(t, checked{FixedChecks: driver.Checks()}, record); got != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}

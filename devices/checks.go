@@ -71,6 +71,18 @@ func ProcessCheck() profiles.DeviceCheck {
 	return c
 }
 
+// ProcessChecks adds to ProcessCheck a check for processes that keep coming back before it is raised.
+// It is for the drivers that cannot ask systemd.
+func ProcessChecks() []profiles.DeviceCheck {
+	loop := profiles.Standard("restart-loop", processFolder, "count")
+	loop.Measure = `changes_over(value, "15m", ">", 0)`
+	loop.Warning = profiles.At(4)
+	loop.Hysteresis = 2
+	loop.Transient = "true"
+	loop.Message = "{device}: the process {label} has started {measure} times in 15 minutes"
+	return []profiles.DeviceCheck{ProcessCheck(), loop}
+}
+
 // CountProcesses counts the running processes of a program. It ignores case, and allows for names
 // that Linux has shortened and for the .exe of Windows.
 func CountProcesses(program string, running []string) (count int64) {

@@ -143,3 +143,17 @@ func TestCoverageOfDeadAndDisabledDevices(t *testing.T) {
 		n.expectHoles("berlin", "/", "watched", "")
 	})
 }
+
+// TestSlowSiteIsAWarning lowers the threshold, because a request takes no virtual time.
+func TestSlowSiteIsAWarning(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	url := serveWithoutKeepAlive(t, func(http.ResponseWriter, *http.Request) {})
+	inNetworkOf(t, oneNode, func(n *alertNetwork) {
+		n.create("berlin", "/devices/shop", "http", "url="+url)
+		n.same("a fast site", n.activeAt("berlin", 6*time.Minute), "")
+		n.mustCallChecks("berlin", "set", "path=/devices/shop", "check=site-slow", "warning=0")
+		n.same("slow for a while", n.activeAt("berlin", 4*time.Minute), "")
+		n.same("slow for long", n.activeAt("berlin", 2*time.Minute), "shop takes 0s")
+	})
+}

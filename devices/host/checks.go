@@ -49,6 +49,9 @@ var checks = func() devices.FixedChecks {
 	load.Measure = "divide(value, vars.cores)"
 	load.DependsOn = "cpu"
 
+	files := optional("file-descriptors", "", "open_files")
+	files.Measure = "100.0 * divide(value, vars.max_open_files)"
+
 	loop := optional("restart-loop", unitFolder, "restarting")
 	loop.Unless = `vars.state == "failed"`
 	loop.Warning.When = `count_over(value, 12, "==", "true") >= 4`
@@ -56,7 +59,7 @@ var checks = func() devices.FixedChecks {
 
 	return append(devices.FixedChecks{
 		profiles.Standard("cpu", "", "cpu_percent"), profiles.Standard("memory", "", "memory_used_percent"), reboot, disk, devices.ProcessCheck(), unit,
-		inodes, load, loop, optional("out-of-memory", "", "oom_kills"), optional("disk-queue", "disks", "queue"),
+		inodes, load, files, loop, optional("out-of-memory", "", "oom_kills"), optional("disk-queue", "disks", "queue"),
 	}, portChecks()...)
 }()
 

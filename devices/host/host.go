@@ -173,6 +173,11 @@ func (b *batch) readMemory(ctx context.Context) {
 	vmstat, _ := os.ReadFile("/proc/vmstat") // only Linux has it
 	_, rest, _ := strings.Cut(string(vmstat), "\noom_kill ")
 	b.addNumber(variableOOMKills, rest, 1)
+
+	files, _ := os.ReadFile("/proc/sys/fs/file-nr") // in use, always 0, and the limit
+	inUse, limit, _ := strings.Cut(string(files), "\t0\t")
+	b.addNumber(variableOpenFiles, inUse, 1)
+	b.addNumber(variableMaxOpenFiles, limit, 1)
 }
 
 // addNumber adds the number on the first line of a text, times a factor. If there is none, or it is

@@ -30,6 +30,8 @@ const (
 	variableSoftwareVersion
 	variableCores
 	variableOOMKills
+	variableOpenFiles
+	variableMaxOpenFiles
 )
 
 var schema = &model.Schema{
@@ -70,6 +72,8 @@ var schema = &model.Schema{
 		variableSoftwareVersion:   {Name: "software_version", Type: model.TypeString, Description: "The distribution and its version, under the name that all devices use."},
 		variableCores:             {Name: "cores", Type: model.TypeInt64, Description: "Number of CPU cores."},
 		variableOOMKills:          {Name: "oom_kills", Type: model.TypeInt64, Description: "Processes killed for lack of memory since the system started."},
+		variableOpenFiles:         {Name: "open_files", Type: model.TypeInt64, Description: "File descriptors in use."},
+		variableMaxOpenFiles:      {Name: "max_open_files", Type: model.TypeInt64, Description: "The kernel's limit on file descriptors."},
 	},
 }
 

@@ -54,9 +54,11 @@ func (d Driver) Open(settings devices.Settings) (devices.Device, error) {
 	return dev, nil
 }
 
-var checks = slices.Concat(devices.FirstExpiryChecks, devices.FixedChecks{profiles.Standard("site-redirect", "", "redirect_host")})
+var checks = slices.Concat(devices.FirstExpiryChecks, devices.FixedChecks{
+	profiles.Standard("site-redirect", "", "redirect_host"), profiles.Standard(profiles.CheckSiteSlow, "", "latency"),
+})
 
-// Checks lists the checks of the server's certificates and redirects.
+// Checks lists the checks of the server's certificates, redirects and response time.
 func (Driver) Checks() []profiles.DeviceCheck { return checks }
 
 type device struct {

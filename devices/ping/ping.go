@@ -54,10 +54,12 @@ func (d Driver) Open(settings devices.Settings) (devices.Device, error) {
 var checks = func() devices.FixedChecks {
 	loss := profiles.Standard("packet-loss", "", "loss")
 	loss.Unless = "value >= 100" // a host that answers no ping is down, which is an alert of its own
-	return devices.FixedChecks{loss}
+	latency := profiles.Standard("ping-latency", "", "rtt_avg")
+	latency.Learn = `value < duration("75ms")` // a distant host, or one behind a satellite, is always slow
+	return devices.FixedChecks{loss, latency}
 }()
 
-// Checks lists the check of packet loss.
+// Checks lists the checks of packet loss and latency.
 func (Driver) Checks() []profiles.DeviceCheck { return checks }
 
 type device struct {

@@ -21,6 +21,9 @@ const (
 // CheckCertificateChain names the check of the certificates besides a server's own.
 const CheckCertificateChain = "certificate-chain"
 
+// CheckSiteSlow names the check of a website's response time.
+const CheckSiteSlow = "site-slow"
+
 // At returns a level that is reached at a threshold.
 func At(threshold float64) Level { return Level{Threshold: &threshold} }
 
@@ -108,6 +111,10 @@ var standardChecks = []DeviceCheck{
 		Description: "Processes keep waiting although the CPU is not busy. Look for a slow disk or a network file system that hangs.",
 	},
 	{
+		Name: "file-descriptors", Unit: "%", Warning: At(80), Hysteresis: 5, Delay: delayLong, Message: "{device}: {measure} % of the kernel's file descriptors are in use",
+		Description: "Soon no process can open a file or a connection. Find the one that leaks them, or raise fs.file-max.",
+	},
+	{
 		Name: "disk-queue", Warning: At(10), Hysteresis: 5, Delay: 30 * time.Minute, Message: "{device}: the disk {part} has {measure} requests in its queue",
 		Description: "A disk has not kept up with its requests. Find the process that causes them, or check the disk.",
 	},
@@ -191,7 +198,7 @@ var standardChecks = []DeviceCheck{
 	},
 	{
 		Name: "restart-loop", Delay: delayLong, Message: "{device}: the unit {part} keeps restarting, or does not finish starting",
-		Description: "systemd starts a service again and again, so it never counts as failed. journalctl -u shows why it ends.",
+		Description: "A service is started again and again, so it never counts as failed. The journal or the event log shows why it ends.",
 	},
 	{
 		Name: "exporter-collector", Delay: delayLong, Message: "{device}: the exporter's collector {part} fails",
@@ -200,6 +207,10 @@ var standardChecks = []DeviceCheck{
 	{
 		Name: "packet-loss", Unit: "%", Warning: At(20), Critical: At(60), Delay: delayLong, Message: "{device}: packet loss is {measure} %",
 		Description: "Some pings have been lost in every poll. If all are lost, the alert is device-down.",
+	},
+	{
+		Name: "ping-latency", Unit: "s", Warning: At(0.15), Hysteresis: 0.05, Delay: delaySustained, Message: "{device}: a ping takes {value}",
+		Description: "The round trip to a host that has been near has stayed long. Look for a congested line or a detour.",
 	},
 	{
 		Name: "certificate", Unit: "d", Below: true, Warning: At(14), Critical: At(3), Delay: delayMinute, Message: "the certificate of {device} expires at {vars.certificate_not_after}",
@@ -213,6 +224,10 @@ var standardChecks = []DeviceCheck{
 	{
 		Name: "site-redirect", Unchanging: true, Transient: "true", Delay: 30 * time.Second, Message: "{device} now redirects to {value}",
 		Description: "A website has begun to send its visitors to another host, such as an outage page. Repair it, or accept the new state.",
+	},
+	{
+		Name: CheckSiteSlow, Unit: "s", Warning: At(3), Hysteresis: 1, Delay: delayLong, Message: "{device} takes {value} to answer",
+		Description: "A website has been slow in every poll. Its times for DNS, connecting, TLS and the first byte show where.",
 	},
 	{
 		Name: "printer-supply", Unit: "%", Below: true, Warning: At(10), Critical: At(0), Hysteresis: 2, Delay: delayLong, Message: "{device}: {part} has {measure} % left",

@@ -86,9 +86,9 @@ func checkPatterns(s *profiles.Source, key string, texts map[string]string) labe
 }
 
 // matching counts the patterns that a series' labels match. A missing label equals an empty one.
-func (l labelPatterns) matching(s *series) (n int) {
+func (t *tablePlan) matching(l labelPatterns, s *series) (n int) {
 	for label, pattern := range l {
-		if value, _ := s.label(label); pattern.MatchString(value) {
+		if value, _ := t.labelOf(s, label); pattern.MatchString(value) {
 			n++
 		}
 	}
@@ -97,5 +97,5 @@ func (l labelPatterns) matching(s *series) (n int) {
 
 // shows reports whether a series passes the table's where and unless.
 func (t *tablePlan) shows(s *series) bool {
-	return t.where.matching(s) == len(t.where) && t.unless.matching(s) == 0
+	return t.matching(t.where, s) == len(t.where) && t.matching(t.unless, s) == 0
 }

@@ -223,6 +223,8 @@ func TestExporterProfilesFireTheirChecks(t *testing.T) {
 		{"windows-exporter", windowsFaults, "DNS windows-service warning; logical_disk exporter-collector warning", []string{"software_version 10.0.20348 good"}},
 		{"node-exporter", linuxDegraded, "bond_members_down redundancy warning; eth0 port-errors warning; eth0 port-speed warning; load5 load-per-core warning; " +
 			"oom_kills out-of-memory warning; sda disk-queue warning", []string{"cores 2 good"}},
+		{"node-exporter", "node_filefd_allocated 100>900\nnode_filefd_maximum 1000\n", "open_files file-descriptors warning", nil},
+		{"windows-exporter", strings.ReplaceAll(windowsFaults, "name=", "service="), "DNS windows-service warning; logical_disk exporter-collector warning", nil},
 		{"windows-exporter", windowsDegraded, "Member port-down warning; PRO_1000 port-down warning; clock_offset host-clock warning",
 			[]string{"interfaces/PRO_1000:oper_status down good", "interfaces/PRO_1000:in_bytes 0 good"}},
 	} {
@@ -309,5 +311,35 @@ func TestRestartingUnits(t *testing.T) {
 	}
 	if rows := record.At("systemd_units").Children(); got != "crashes restart-loop warning; dies restart-loop critical" || len(rows) != 3 {
 		t.Errorf("of the units %v, these fail: %s", rows, got)
+	}
+}
+
+func TestRestartingWindowsServices(t *testing.T) {
+	var round atomic.Int64
+	target := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		n := round.Add(1)
+		// The first is never seen stopped, the second has no visible process, and the third restarts once.
+		for name, s := range map[string]struct{ running, started int64 }{"DNS": {1, n}, "W3SVC": {n % 2, 0}, "Spooler": {1, min(n, 2)}} {
+			fmt.Fprintf(w, "windows_service_start_mode{service=%q,start_mode=\"auto\"} 1\n", name)
+			fmt.Fprintf(w, "windows_service_state{service=%q,state=\"running\"} %d\n", name, s.running)
+			fmt.Fprintf(w, "windows_service_state{service=%q,state=\"stopped\"} %d\n", name, 1-s.running)
+			if s.started > 0 {
+				fmt.Fprintf(w, "windows_service_process{service=%q,process_id=\"%d\"} %[2]d\n", name, s.started)
+			}
+		}
+	}))
+	defer target.Close()
+
+	d, record := exporter(t, "windows-exporter", target.URL)
+	var checker devicetest.Checker
+	var got string
+	for range 9 {
+		if err := d.Poll(t.Context(), record); err != nil {
+			t.Fatal(err)
+		}
+		got = checker.Failing(t, d, record)
+	}
+	if got != "DNS restart-loop warning; W3SVC restart-loop warning" {
+		t.Errorf("these fail: %s", got)
 	}
 }

@@ -36,6 +36,7 @@ type (
 		ShownIf   map[string]string `profile:"shown_if"`   // texts that columns must have, or have had lately
 		ShownWhen string            `profile:"shown_when"` // expression of the columns that must hold, or have held lately
 		Replace   map[string]string `profile:"replace"`    // texts to replace in the names of rows
+		Formerly  map[string]string `profile:"formerly"`   // older names of the labels in by, where and unless
 	}
 )
 
@@ -52,6 +53,7 @@ type tablePlan struct {
 	name, title, label string
 	by                 []string
 	where, unless      labelPatterns
+	formerly           map[string]string
 	schema             *model.Schema
 	columns            []*point
 	shownIf            map[int]string // by column
@@ -82,7 +84,7 @@ func Check(p *profiles.Profile) {
 		if t.Source.Decode(&k) && len(k.By) == 0 {
 			t.Source.Fault("by", "name the labels that tell rows apart", "it names no label")
 		}
-		made := tablePlan{name: t.Name, title: t.Title, label: t.Label, by: k.By}
+		made := tablePlan{name: t.Name, title: t.Title, label: t.Label, by: k.By, formerly: k.Formerly}
 		for j := range t.Columns {
 			made.columns = append(made.columns, checkPoint(&t.Columns[j]))
 		}
@@ -313,11 +315,20 @@ func (r *round) table(publish devices.Publisher, t *tablePlan, placed *shownRows
 	return nil
 }
 
+// labelOf returns a label of a series, by its present or its former name.
+func (t *tablePlan) labelOf(s *series, name string) (value string, there bool) {
+	value, there = s.label(name)
+	if former := t.formerly[name]; !there && former != "" {
+		return s.label(former)
+	}
+	return value, there
+}
+
 // rowOf is the name of the row that a series belongs to.
 func (t *tablePlan) rowOf(s *series) (string, bool) {
 	values := make([]string, len(t.by))
 	for i, label := range t.by {
-		value, there := s.label(label)
+		value, there := t.labelOf(s, label)
 		if !there {
 			return "", false
 		}

@@ -166,7 +166,8 @@ func (d *device) selectChecks(p *plan) (valued bool) {
 }
 
 // notHardware lists the profile checks that say nothing about the health of the device itself.
-var notHardware = []string{"access-point", "bgp-peer", "licence", "link-monitor", "ospf-neighbour", "virtual-server", "vpn-tunnel", "process", "windows-service"}
+var notHardware = []string{"access-point", "bgp-peer", "licence", "link-monitor", "ospf-neighbour", "virtual-server", "vpn-tunnel", "process", "windows-service",
+	"restart-loop", "host-clock"}
 
 // recordFault updates the counters after a poll. explained means that an earlier candidate of the
 // same name shows a fault too.
@@ -207,7 +208,7 @@ func (d *device) listChecks(p *plan, applies []bool, points getter) []profiles.D
 		list = append(list, portChecks()...)
 	}
 	if len(d.processes.names) > 0 {
-		list = append(list, devices.ProcessCheck())
+		list = append(list, devices.ProcessChecks()...)
 	}
 	return list
 }

@@ -65,7 +65,7 @@ func deviceChecks() []profiles.DeviceCheck {
 
 // Checks lists the checks that the driver has, besides those in the checks sections of profiles.
 func (Driver) Checks() []profiles.DeviceCheck {
-	all := slices.Concat(deviceChecks(), portChecks(), []profiles.DeviceCheck{devices.ProcessCheck()})
+	all := slices.Concat(deviceChecks(), portChecks(), devices.ProcessChecks())
 	for _, variable := range []int{healthTemperature, healthFans, healthPowerSupplies} {
 		all = append(all, summaryCheck(variable))
 	}

@@ -302,6 +302,38 @@ func TestWatchedProcesses(t *testing.T) {
 	}
 }
 
+func TestRestartLoops(t *testing.T) {
+	needs.Time(t)
+	index, _ := encodePart(indexString, reading{form: octets, text: "DNS Server"})
+	service, library := "M.25.1.6.0=9; E.77.1.2.3.1.3."+index, shippedProfiles(t)
+	for _, c := range []struct{ running, stopped, part, check string }{
+		{service + "=1", service + "=4", "DNS Server", "windows-service warning"},
+		{"M.25.4.2.1.2.1=shop", "M.25.4.2.1.2.1=other", "shop", "process critical"},
+	} {
+		w := newWatched(t, library, c.running, "watch_processes", map[string]string{"shop": "shop"}[c.part])
+		for range 4 {
+			w.after(t, c.running, "")
+			w.after(t, c.stopped, c.part+" "+c.check)
+		}
+		w.after(t, c.running, c.part+" restart-loop warning")
+		w.pass(15 * time.Minute)
+		w.after(t, "", "")
+	}
+}
+
+func TestHostClock(t *testing.T) {
+	needs.Time(t)
+	const off = "system_time host-clock warning"
+	w := newWatched(t, shippedProfiles(t), "M.25.1.6.0=9; M.25.1.2.0=2001-1-1,0:0:0.0")
+	w.after(t, "", "") // it has never been set
+	for _, c := range []struct {
+		ahead time.Duration
+		want  string
+	}{{0, ""}, {-2 * time.Minute, off}, {345 * time.Minute, ""}, {-8*time.Hour + 20*time.Second, ""}, {62 * time.Minute, off}, {-48 * time.Hour, off}} {
+		w.after(t, "M.25.1.2.0="+w.wall.Add(time.Minute+c.ahead).UTC().Format("2006-1-2,15:4:5.0"), c.want)
+	}
+}
+
 func TestHealthNote(t *testing.T) {
 	needs.Time(t)
 	library := shippedProfiles(t)
@@ -322,9 +354,9 @@ func TestShippedChecksCompile(t *testing.T) {
 		d := open(t, Driver{Profiles: library}, devices.Settings{"address": model.String("192.0.2.1"), "profile": model.String(p.Name)})
 		d.listChecksForTest(func(c profiles.DeviceCheck) {
 			for i, text := range []string{c.Where, c.Unless, c.Transient, c.Learn, c.Warning.When, c.Critical.When, c.Measure, c.Warning.Limit, c.Critical.Limit} {
-				parse := cel.ParseOnValue
+				parse := cel.ParseCheck
 				if i >= 6 {
-					parse = cel.ParseMeasure
+					parse = cel.ParseCheckMeasure
 				}
 				if !seen[text] {
 					if _, err := parse(text); err != nil {

@@ -42,7 +42,7 @@ func (d *device) use(system *profiles.Profile) {
 	p := merge(list)
 	p.system = system
 	if len(d.processes) > 0 {
-		p.Checks = append(p.Checks, devices.ProcessCheck())
+		p.Checks = append(p.Checks, devices.ProcessChecks()...)
 	}
 
 	d.tables = make([]tableState, len(p.Tables))

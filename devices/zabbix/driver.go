@@ -47,7 +47,7 @@ func (Driver) Reserved() []string { return []string{"address", "profile", settin
 
 // Checks lists the checks of the default profiles.
 func (Driver) Checks() []profiles.DeviceCheck {
-	return slices.Concat(linux().Checks, windows().Checks, []profiles.DeviceCheck{devices.ProcessCheck()})
+	return slices.Concat(linux().Checks, windows().Checks, devices.ProcessChecks())
 }
 
 // The driver's variables.

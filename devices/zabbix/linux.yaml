@@ -18,6 +18,8 @@ points:
   cores: {key: system.cpu.num, type: int64, description: Number of CPU cores.}
   local_time: {key: system.localtime, type: int64, description: "The host's clock, in seconds since 1970."}
   oom_kills: {key: 'vfs.file.regexp[/proc/vmstat,"^oom_kill ([0-9]+)",,,,\1]', type: int64, optional: true, description: Processes killed for lack of memory since the system started.}
+  open_files: {key: kernel.openfiles, type: int64, optional: true, description: File descriptors in use.}
+  max_open_files: {key: kernel.maxfiles, optional: true, description: The kernel's limit on file descriptors.}
 tables:
   storage:
     title: Storage
@@ -33,6 +35,7 @@ tables:
       used: {key: "vfs.fs.size[{#FSNAME},used]", type: int64, unit: B, description: In use.}
       used_percent: {key: "vfs.fs.size[{#FSNAME},pused]", unit: "%", description: Percentage in use.}
       inodes_percent: {key: "vfs.fs.inode[{#FSNAME},pused]", unit: "%", optional: true, description: Percentage of inodes in use.}
+      mount_options: {macro: "{#FSOPTIONS}", optional: true, description: "Mount options, from agents of version 6.4 and later."}
   interfaces:
     title: Network interfaces
     description: A network interface.
@@ -55,6 +58,7 @@ checks:
   reboot: {value: uptime, measure: "double(value.getSeconds()) / 60.0", learn: 'value > duration("16m")'}
   out-of-memory: {value: oom_kills, transient: true}
   load-per-core: {value: load5, measure: "divide(value, vars.cores)", depends_on: [cpu], transient: true}
+  file-descriptors: {value: open_files, measure: "100.0 * divide(value, vars.max_open_files)", transient: true}
   host-clock: {value: local_time, measure: "abs(clock_offset(value, 1))", transient: true}
   filesystem:
     - table: storage
@@ -62,6 +66,8 @@ checks:
       transient: >-
         vars.name.matches(r"^/efi$|^/(media|Volumes|run|snap|var/snap|tmp|var/tmp)/|/(docker|containerd|containers|kubelet|rancher|lxc|lxcfs|lxd|incus|machines|schroot|iocage|ix-applications|\.ix-apps|\.zfs/snapshot|\.?gvfs|@docker|container-station[^/]*|external|volumeUSB\d*)/|/(sub|base)vol-\d+-")
     - {table: storage, value: inodes_percent, transient: true, message: "{device}: the file system {label} has {measure} % of its inodes in use"}
+    - {table: storage, value: mount_options, transient: true, learn: '!value.matches("(^|,)ro(,|$)")', critical_when: 'value.matches("(^|,)ro(,|$)")',
+       message: "{device}: the file system {label} has become read-only", description: "Linux makes a file system read-only after an error. See the kernel's log, or accept the new state."}
   # Below one error in ten seconds the share is 0, because one error is a large share on an idle port.
   port-errors:
     - {table: interfaces, value: in_error_rate, transient: &passing 'vars.name.matches("^(veth|vnet|macvtap|vif|tap|tun|wg|ovpn|ppp|usb|enx|wwan|fw(br|ln|pr)|docker|br-|virbr|lx[cd]|incus|cali|cni|flannel|cilium|kube-|eni|gke|azv|podman|tailscale|zt)")',

@@ -78,4 +78,14 @@ func TestDelayedServicesAreWatched(t *testing.T) {
 			t.Errorf("%s: failing: %s", c[0], got)
 		}
 	}
+
+	var got string
+	for i := range 8 {
+		f.set("service.discovery", services([]string{"stopped", "running"}[i%2]))
+		r.poll()
+		got = checker.Failing(t, r.device, r.Recorder)
+	}
+	if got != "MSSQLSERVER restart-loop warning" {
+		t.Errorf("after four starts: %q", got)
+	}
 }

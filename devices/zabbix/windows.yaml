@@ -75,6 +75,14 @@ checks:
     learn: value == "running"
     ok: running
     critical_when: value == "stopped"
+  restart-loop:
+    table: services
+    value: state
+    measure: changes_over(value, "15m", "==", "running")
+    warning: 4
+    hysteresis: 2
+    transient: true
+    message: "{device}: the service {label} has started {measure} times in 15 minutes"
 layout:
   tables:
     storage: [used_percent, used, size]

@@ -309,6 +309,11 @@ func TestDefaultProfilesHaveTheStandardChecks(t *testing.T) {
 			"system.uname": "Linux web1", "system.cpu.util[all,idle,avg1]": "3", "vm.memory.size[pavailable]": "4", "proc.num[db]": "1", "system.localtime": "1000000000", oomKey: "2",
 			"vfs.fs.discovery": `[{"{#FSNAME}":"/","{#FSTYPE}":"ext4"}]`, "vfs.fs.inode[/,pused]": "99",
 		}, oomKey, "3", "/ filesystem critical; cpu_percent cpu warning; local_time host-clock warning; memory_used_percent memory warning; oom_kills out-of-memory warning"},
+		{map[string]string{
+			"system.uname": "Linux web1", "system.cpu.util[all,idle,avg1]": "3", "vm.memory.size[pavailable]": "4", "proc.num[db]": "1", "kernel.openfiles": "900", "kernel.maxfiles": "1000",
+			"vfs.fs.discovery": `[{"{#FSNAME}":"/","{#FSTYPE}":"ext4","{#FSOPTIONS}":"rw,errors=remount-ro"},{"{#FSNAME}":"/image","{#FSTYPE}":"ext4","{#FSOPTIONS}":"ro"}]`,
+		}, "vfs.fs.discovery", `[{"{#FSNAME}":"/","{#FSTYPE}":"ext4","{#FSOPTIONS}":"ro,errors=remount-ro"},{"{#FSNAME}":"/image","{#FSTYPE}":"ext4","{#FSOPTIONS}":"ro"}]`,
+			"/ filesystem critical; cpu_percent cpu warning; memory_used_percent memory warning; open_files file-descriptors warning"},
 	} {
 		f, checker := startFake(t, nil, c.replies), devicetest.Checker{}
 		r := open(t, f, "", devices.Settings{devices.SettingWatchProcesses: model.String("db")})

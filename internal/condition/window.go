@@ -24,7 +24,7 @@ const (
 	MaxWindowSamples = 10_000
 )
 
-var windowFunctions = []string{"avg_over", "min_over", "max_over", "sum_over", "count_over", "ago", "time_left", "clock_offset"}
+var windowFunctions = []string{"avg_over", "min_over", "max_over", "sum_over", "count_over", "changes_over", "ago", "time_left", "clock_offset"}
 
 // never is the time_left, in seconds, of a value that does not approach its limit.
 const never = 1e12
@@ -35,11 +35,22 @@ type Window struct {
 	Var      string        // empty for the value
 	Span     time.Duration // one of Span and Count is set
 	Count    int
-	Operator string // count_over counts only the samples for which it holds with Operand
+	Operator string // count_over and changes_over count only the samples for which it holds with Operand
 	Operand  any    // a float64 or a string; for time_left, the limit
 
 	key     string
 	pattern *regexp.Regexp
+}
+
+func (w *Window) ofChanges() bool { return w.Function == "changes_over" }
+
+// seriesName names the samples that the window reads. Changes are a series of their own, so that a
+// steady value takes one sample, however long the window is.
+func (w *Window) seriesName() string {
+	if w.ofChanges() {
+		return "changes of " + w.Var
+	}
+	return w.Var
 }
 
 // windowOf reads the arguments of a call.
@@ -49,7 +60,7 @@ func windowOf(function string, args []ast.Expr) (w Window, err error) {
 			return w, errors.New(`it takes a variable, a window and a number, as in (value, "1h", 100)`)
 		}
 		w.Operand = floatOf(literalOf(args[2]))
-	} else if len(args) != 2 && (len(args) != 4 || function != "count_over") {
+	} else if compares := function == "count_over" || function == "changes_over"; len(args) != 2 && (len(args) != 4 || !compares) {
 		return w, errors.New(`it takes a variable and a window, as in (value, "5m") or (vars.load, 3)`)
 	}
 	w.Function = function
@@ -72,6 +83,9 @@ func windowOf(function string, args []ast.Expr) (w Window, err error) {
 	}
 	if w.Count == 0 && w.Span == 0 {
 		return w, fmt.Errorf("its window is a duration of up to 24h in quotes, or fewer than %d samples", MaxWindowSamples)
+	}
+	if w.ofChanges() && w.Span == 0 {
+		return w, errors.New(`its window is a duration, such as "15m"`)
 	}
 	if len(args) == 4 {
 		err = w.setTest(literalOf(args[2]), literalOf(args[3]))
@@ -125,9 +139,9 @@ func (c *OnValue) findWindows(in *ast.AST) {
 	}
 }
 
-// Recent holds, in memory, the samples that a set of windows needs. A window has no result until it
-// has been observed for its whole length. The zero value is ready for use. It is not safe for
-// concurrent use.
+// Recent holds, in memory, the samples that a set of windows needs. Except for changes_over, a
+// window has no result until it has been observed for its whole length. The zero value is ready for
+// use. It is not safe for concurrent use.
 type Recent struct {
 	windows []Window
 	series  map[string]*series
@@ -167,13 +181,15 @@ func (r *Recent) Record(windows []Window, at model.Time, in *Input) {
 		if w.Var != "" {
 			v = in.Vars[w.Var]
 		}
-		s := r.series[w.Var]
+		name := w.seriesName()
+		s := r.series[name]
 		switch {
 		case v.IsNone():
 		case s == nil:
-			r.series[w.Var] = &series{samples: []sample{{at, v}}, since: at}
+			r.series[name] = &series{samples: []sample{{at, v}}, since: at}
 		case s.samples[len(s.samples)-1].at == at:
 			s.samples[len(s.samples)-1].value = v
+		case w.ofChanges() && s.samples[len(s.samples)-1].value.Equal(v):
 		default:
 			if s.restored {
 				s.restored = false
@@ -181,7 +197,7 @@ func (r *Recent) Record(windows []Window, at model.Time, in *Input) {
 				s.gap = time.Duration(at - s.samples[len(s.samples)-1].at)
 			}
 			s.samples = append(s.samples, sample{at, v})
-			r.trim(w.Var, s)
+			r.trim(name, s)
 		}
 	}
 }
@@ -190,7 +206,7 @@ func (r *Recent) Record(windows []Window, at model.Time, in *Input) {
 func (r *Recent) trim(name string, s *series) {
 	count, span := 0, time.Duration(0)
 	for _, w := range r.windows {
-		if w.Var == name {
+		if w.seriesName() == name {
 			count, span = max(count, w.Count), max(span, w.Span)
 		}
 	}
@@ -207,7 +223,10 @@ func (r *Recent) evaluate(key string) ref.Val {
 		return undefined("no samples are stored here")
 	}
 	w := &r.windows[slices.IndexFunc(r.windows, func(w Window) bool { return w.key == key })]
-	s := r.series[w.Var]
+	s := r.series[w.seriesName()]
+	if w.ofChanges() {
+		return types.Double(w.changes(s, r.latest))
+	}
 	if s == nil || s.samples[len(s.samples)-1].at != r.latest {
 		return undefined("%s has no good value", w.Var)
 	}
@@ -235,6 +254,22 @@ func (r *Recent) evaluate(key string) ref.Val {
 	return w.aggregate(s.samples[first:])
 }
 
+// changes counts the changes of a series in the window that ends at a time. With a comparison, it
+// counts how often that became true.
+func (w *Window) changes(s *series, end model.Time) (count int) {
+	for i := 1; s != nil && i < len(s.samples); i++ {
+		before, x := s.samples[i-1].value, s.samples[i]
+		changed := !x.value.Equal(before)
+		if w.Operator != "" {
+			changed = w.counts(x.value) && !w.counts(before)
+		}
+		if changed && time.Duration(end-x.at) < w.Span {
+			count++
+		}
+	}
+	return count
+}
+
 // aggregate computes the window's numeric function over the samples.
 func (w *Window) aggregate(samples []sample) ref.Val {
 	sum := 0.0
@@ -243,6 +278,9 @@ func (w *Window) aggregate(samples []sample) ref.Val {
 	for _, x := range samples {
 		n := NumberOf(x.value)
 		if w.Function == "clock_offset" {
+			if x.value.Type() == model.TypeTime {
+				n = time.Duration(x.value.Time()).Seconds()
+			}
 			n -= time.Duration(x.at).Seconds()
 		}
 		sum = sum + n

@@ -29,7 +29,8 @@ func TestWindows(t *testing.T) {
 		`avg_over(value, "2m")`: " - - 1 3", `max_over(vars.twice, 3)`: " - - 8 12", `ago(value, 1)`: " - 4 2 0", `ago(value, "90s")`: " - - 4 2",
 		`count_over(value, 2, ">=", 2)`: " - 2 1 1", `divide(12, value)`: " 3 6 - 2", `floor(divide(value, 4))`: " 1 0 0 1",
 		`time_left(value, 2, -4)`: " - 180 120 1e+12", `time_left(value, 3, 0)`: " - - 0 1e+12", `time_left(value, 1, 2)`: " 1e+12 0 1e+12 1e+12",
-		`clock_offset(value, 1)`: " -56 -118 -180 -234",
+		`clock_offset(value, 1)`: " -56 -118 -180 -234", `changes_over(value, "2m")`: " 0 1 2 2", `changes_over(value, "1h", ">", 1)`: " 0 0 0 1",
+		`changes_over(vars.absent, "1h")`: " 0 0 0 0",
 	} {
 		c, err := ParseCheckMeasure(text)
 		if err != nil {
@@ -38,6 +39,28 @@ func TestWindows(t *testing.T) {
 		if got := over(c); got != want {
 			t.Errorf("%s gives%s, want%s", text, got, want)
 		}
+	}
+}
+
+func TestChangesTakeOneSampleEach(t *testing.T) {
+	c, err := ParseCheckMeasure(`changes_over(value, "1h")`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var recent Recent
+	var in *Input
+	for minute := range int64(50) {
+		if minute == 30 {
+			recent.Restore(recent.Save())
+		}
+		in = &Input{Value: model.Int64(minute / 20)}
+		recent.Record(c.Windows, model.Time(time.Duration(minute+1)*time.Minute), in)
+	}
+	if changes, err := c.Number(in); changes != 2 || recent.Len() != 3 {
+		t.Errorf("%g changes in %d samples: %v", changes, recent.Len(), err)
+	}
+	if _, err := ParseCheckMeasure(`changes_over(value, 3)`); err == nil {
+		t.Error("it takes a number of samples")
 	}
 }
 

@@ -85,6 +85,15 @@ health:
     - {table: storage, used: used, total: size, where: {kind: 1.3.6.1.2.1.25.2.1.2}, unless: {name: .*Real Memory Metrics}, reclaimable: {name: 'Memory buffers|Cached memory|RAM \((Buffers|Cache)\)'}}
     - {table: storage, used: used, total: size, where: {name: main memory}}
 checks:
+  # Many agents give the local time without its zone, so whole quarter hours up to 14 hours do not count.
+  host-clock:
+    value: system_time
+    learn: abs(clock_offset(value, 1)) < 86400.0 # the clock of an appliance may never have been set
+    measure: >-
+      floor(abs(clock_offset(value, 1)) > 50850.0 ? abs(clock_offset(value, 1)) :
+      abs(clock_offset(value, 1) - 900.0 * floor(clock_offset(value, 1) / 900.0 + 0.5)))
+    transient: true
+    message: "{device}: the clock is off by at least {measure} s"
   hardware:
     table: devices
     value: status

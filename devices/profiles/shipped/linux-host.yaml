@@ -96,6 +96,14 @@ health:
   temperature: {table: temperatures, value: temperature, ignore: 0, check: {warning: 85, critical: 95, unless: value >= 125}}
 checks:
   process: {table: snmpd_processes, value: state, ok: ok, critical_when: 'value == "failed"', message: "{device}: the process {label} is not running as it should ({vars.count} found)"}
+  restart-loop:
+    table: snmpd_processes
+    value: count
+    measure: changes_over(value, "15m", ">", 0)
+    warning: 4
+    hysteresis: 2
+    transient: true
+    message: "{device}: the process {label} has started {measure} times in 15 minutes"
   # Each core has 100 ticks a second.
   load-per-core:
     value: load5

@@ -31,6 +31,8 @@ points:
   swap_total: {metric: node_memory_SwapTotal_bytes, type: int64, unit: B, description: Swap space.}
   swap_free: {metric: node_memory_SwapFree_bytes, type: int64, unit: B, description: Swap space that is free.}
   oom_kills: {metric: node_vmstat_oom_kill, optional: true, type: int64, description: Processes killed for lack of memory since the system started.}
+  open_files: {metric: node_filefd_allocated, optional: true, type: int64, description: File descriptors in use.}
+  max_open_files: {metric: node_filefd_maximum, optional: true, description: The kernel's limit on file descriptors.}
   bond_members: {metric: node_bonding_slaves, sum: true, optional: true, type: int64, description: Number of interfaces in bonds.}
   bond_members_down: {metric: node_bonding_active, sum: true, optional: true, compute: double(vars.bond_members) - value, type: int64, description: Number of those that have no link.}
   temperature: {metric: node_hwmon_temp_celsius, highest: true, optional: true, unit: °C, min: -100, max: 200, description: The highest temperature of any sensor.}
@@ -140,6 +142,7 @@ checks:
   memory: {value: memory_used_percent}
   out-of-memory: {value: oom_kills, transient: true}
   load-per-core: {value: load5, measure: 'divide(value, vars.cores)', depends_on: [cpu], transient: true}
+  file-descriptors: {value: open_files, measure: '100.0 * divide(value, vars.max_open_files)', transient: true}
   host-clock: {value: clock_offset, measure: abs(value), transient: true}
   # Mapped devices and arrays repeat the queues of their disks.
   disk-queue: {table: disks_io, value: queue, where: '!vars.name.matches("^(dm-|md|loop|zram|sr)")', transient: true}
@@ -204,7 +207,7 @@ checks:
 layout:
   tiles: [load5]
   groups:
-    System: [kernel, load1, load5, load15, cores, clock_offset, failed_units, bond_members, bond_members_down]
+    System: [kernel, load1, load5, load15, cores, open_files, max_open_files, clock_offset, failed_units, bond_members, bond_members_down]
     Memory: [memory_total, memory_available, swap_total, swap_free, oom_kills]
   tables:
     storage: [used_percent, used, size, inodes_percent]

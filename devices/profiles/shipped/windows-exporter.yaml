@@ -95,11 +95,13 @@ tables:
   services:
     title: Services
     description: A service of a server role. Many others start and stop on demand.
-    by: [name]
-    where: {name: '(?i)NTDS|ADWS|CertSvc|adfssrv|DHCPServer|DNS|Dfs|DFSR|Kdc|Netlogon|LanmanServer|Spooler|ClusSvc|vmms|IAS|W3SVC|MSSQLSERVER|MSSQL\$.+|SQLSERVERAGENT|MSExchange(IS|Transport)'}
+    by: [service]
+    formerly: {service: name} # before 0.32
+    where: {service: '(?i)NTDS|ADWS|CertSvc|adfssrv|DHCPServer|DNS|Dfs|DFSR|Kdc|Netlogon|LanmanServer|Spooler|ClusSvc|vmms|IAS|W3SVC|MSSQLSERVER|MSSQL\$.+|SQLSERVERAGENT|MSExchange(IS|Transport)'}
     columns:
       state: {metric: windows_service_state, label: state, active: true, description: "State, such as running or stopped."}
       start_mode: {metric: windows_service_start_mode, label: start_mode, active: true, informative: true, description: "When it starts: auto, manual or disabled."}
+      process_started: {metric: windows_service_process, optional: true, type: int64, description: "Start of its process, in seconds since 1970."}
   collectors:
     title: Collectors
     description: A collector of the exporter on which checks depend.
@@ -116,6 +118,18 @@ checks:
   exporter-collector: {table: collectors, value: success, warning_when: value == false}
   filesystem: {table: storage, value: used_percent, transient: 'has(vars.drive_type) && vars.drive_type in ["removable", "cdrom", "remote", "ramdisk"]'}
   windows-service: {table: services, value: state, where: vars.start_mode == "auto", ok: running, critical_when: value == "stopped"}
+  # The start of the process also shows the restarts between two scrapes.
+  restart-loop:
+    table: services
+    value: state
+    where: vars.start_mode == "auto"
+    measure: >-
+      changes_over(vars.process_started, "15m") > changes_over(value, "15m", "==", "running") ?
+      changes_over(vars.process_started, "15m") : changes_over(value, "15m", "==", "running")
+    warning: 4
+    hysteresis: 2
+    transient: true
+    message: "{device}: the service {label} has started {measure} times in 15 minutes"
   port-down:
     - table: interfaces
       value: oper_status

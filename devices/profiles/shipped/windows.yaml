@@ -19,3 +19,11 @@ tables:
 checks:
   # A service that is expected to run stays in the table as stopped. The others come and go.
   windows-service: {table: services, value: state, ok: active|continuePending|pausePending, critical_when: 'value == "stopped"', transient: true}
+  restart-loop:
+    table: services
+    value: state
+    measure: changes_over(value, "15m", "==", "active")
+    warning: 4
+    hysteresis: 2
+    transient: true
+    message: "{device}: the service {label} has started {measure} times in 15 minutes"
