@@ -45,7 +45,7 @@ func (d Driver) Open(settings devices.Settings) (devices.Device, error) {
 	if err != nil {
 		return nil, err
 	}
-	dev := &device{FixedChecks: checks, options: o, shape: schema}
+	dev := &device{FixedChecks: checks, options: o, shape: schema, dead: deadAddresses{}}
 	if name := settings[devices.SettingProfile].Text(); name != "" {
 		if err := dev.useProfile(d.Profiles, name); err != nil {
 			return nil, err
@@ -56,9 +56,10 @@ func (d Driver) Open(settings devices.Settings) (devices.Device, error) {
 
 var checks = slices.Concat(devices.FirstExpiryChecks, devices.FixedChecks{
 	profiles.Standard("site-redirect", "", "redirect_host"), profiles.Standard(profiles.CheckSiteSlow, "", "latency"),
+	profiles.Standard("dead-address", "", "dead_addresses"),
 })
 
-// Checks lists the checks of the server's certificates, redirects and response time.
+// Checks lists the checks of the server's certificates, redirects, response time and addresses.
 func (Driver) Checks() []profiles.DeviceCheck { return checks }
 
 type device struct {
@@ -68,6 +69,7 @@ type device struct {
 	values  *mapping.Snapshot // nil without a profile
 
 	mu              sync.Mutex // held during a poll; guards what is below
+	dead            deadAddresses
 	connection      *http.Transport
 	connCertificate devices.Certificate // the certificate of the keep-alive connection
 
@@ -168,6 +170,8 @@ func (x *exchange) updates(all bool) []devices.Update {
 	add(variableRedirects, x.answered, model.Int64(int64(x.redirects)))
 	add(variableFinalURL, x.answered, model.String(x.finalURL))
 	add(variableRedirectHost, x.answered, model.String(x.redirectHost))
+	x.device.dead.update(p.connected)
+	add(variableDeadAddresses, x.answered, model.String(x.device.dead.String()))
 	add(variableServerAddress, p.server != "", model.String(p.server))
 	if all || certificate.Leaf != nil {
 		batch = append(batch, devices.CertificateUpdates(firstCertificate, certificate, now)...)

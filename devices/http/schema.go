@@ -28,9 +28,10 @@ const (
 
 // These follow the variables of the certificate.
 var (
-	variableUnreadable   = firstCertificate + len(devices.CertificateVariables())
-	variableFirstExpiry  = variableUnreadable + 1
-	variableRedirectHost = variableFirstExpiry + len(devices.FirstExpiryVariables())
+	variableUnreadable    = firstCertificate + len(devices.CertificateVariables())
+	variableFirstExpiry   = variableUnreadable + 1
+	variableRedirectHost  = variableFirstExpiry + len(devices.FirstExpiryVariables())
+	variableDeadAddresses = variableRedirectHost + 1
 )
 
 // Limits of what is sent and read.
@@ -100,5 +101,6 @@ var schema = &model.Schema{
 		{Name: "unreadable", Type: model.TypeString, Description: "Points and tables of the profile that the last poll could not read, and why."},
 	}, devices.FirstExpiryVariables(), []model.Variable{
 		{Name: "redirect_host", Type: model.TypeString, Description: "The other host at which the redirects ended; empty if the site answered itself."},
+		{Name: "dead_addresses", Type: model.TypeString, Description: "The addresses of its name that take no connections while another does."},
 	}),
 }

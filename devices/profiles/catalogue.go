@@ -92,7 +92,7 @@ var standardChecks = []DeviceCheck{
 	},
 	{
 		Name: "filesystem", Unit: "%", Warning: At(90), Critical: At(95), Hysteresis: 2, Delay: delayLong, Message: "{device}: the file system {part} is {measure} % full",
-		Description: "A writable file system is nearly full. Free some space, or enlarge it.",
+		Description: "A writable file system is nearly full. Delete files, or enlarge it. If it lacks inodes, look for many small files.",
 	},
 	{
 		Name: "cpu", Unit: "%", Warning: At(90), Hysteresis: 10, Delay: delaySustained, Message: "{device}: the CPU is {measure} % busy",
@@ -222,12 +222,17 @@ var standardChecks = []DeviceCheck{
 		Description: "The certificate of a CA, or of a server that redirects, expires before the server's own. Renew it, or install the new chain.",
 	},
 	{
-		Name: "site-redirect", Unchanging: true, Transient: "true", Delay: 30 * time.Second, Message: "{device} now redirects to {value}",
+		Name: "site-redirect", Unchanging: true, Incidental: true, Transient: "true", Delay: 30 * time.Second, Message: "{device} now redirects to {value}",
 		Description: "A website has begun to send its visitors to another host, such as an outage page. Repair it, or accept the new state.",
 	},
 	{
 		Name: CheckSiteSlow, Unit: "s", Warning: At(3), Hysteresis: 1, Delay: delayLong, Message: "{device} takes {value} to answer",
 		Description: "A website has been slow in every poll. Its times for DNS, connecting, TLS and the first byte show where.",
+	},
+	{
+		Name: "dead-address", Incidental: true, Measure: `value == "" ? 0.0 : 1.0`, Warning: At(1), Transient: "true", Delay: delayLong,
+		Message:     "{device} works, but not at {value}",
+		Description: "An address of a website's name takes no connections, so visitors wait or fail. Repair that server, or remove the address from DNS.",
 	},
 	{
 		Name: "printer-supply", Unit: "%", Below: true, Warning: At(10), Critical: At(0), Hysteresis: 2, Delay: delayLong, Message: "{device}: {part} has {measure} % left",

@@ -57,6 +57,10 @@ type DeviceCheck struct {
 	// An empty text is always healthy, and is learned at once. What was learned survives restarts.
 	Unchanging bool
 
+	// Incidental means that it only says more about reachability. It is listed only while it has a problem,
+	// and does not make its device count as watched.
+	Incidental bool
+
 	// Steady saves work for a check whose other variables rarely matter. While the check is ok, it is
 	// evaluated only when its own value changes, and every two minutes.
 	Steady bool

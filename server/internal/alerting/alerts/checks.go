@@ -65,7 +65,7 @@ func (in *instance) listed() bool {
 	if c.countsLosses() && c.loss.count == "" {
 		return false
 	}
-	if c.Unchanging || c.countsFailedPolls() { // nearly every device has them, and they show nothing while it works
+	if c.Incidental || c.countsFailedPolls() { // nearly every device has them, and they show nothing while it works
 		return in.level > rule.OK || in.Active()
 	}
 	return c.presence == lost || !c.reading.Excluded

@@ -177,7 +177,7 @@ func (in *instance) watchesDevice() bool {
 		return false
 
 	// These only say more about reachability.
-	case c.countsFailedPolls(), c.Unchanging:
+	case c.countsFailedPolls(), c.Incidental:
 		return false
 	}
 	return in.quality.Reason != model.ReasonNotSet && in.quality.Reason != model.ReasonUnsupported
