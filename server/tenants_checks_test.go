@@ -203,17 +203,23 @@ func TestHeavyTenantHasItsOwnDeviceCutOff(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
 	inBothPlacements(t, func(t *testing.T, c *cloud) {
-		acme := c.addTenant("acme")
+		paged := newInbox(t)
+		acme := c.addTenant("acme", "allow="+paged.address)
 		definition := acme.home + "/alerts/device-cut-off"
 		c.until(definition+":watched", "0")
 		c.ok(acme.token, "create "+acme.home+"/devices/core simulator", "poll_interval=1s")
 		c.ok(acme.token, "create "+acme.home+"/devices/till simulator", "poll_interval=1s", "parent="+acme.home+"/devices/core")
 		c.ok(c.token, "create "+c.prefix+"/devices/portal simulator")
+		c.routeTo(paged, acme, "all")
 		c.ok(acme.token, "set "+acme.home+"/devices/core:fail_ratio", "1")
 		c.until(definition+":watched", "2")
 		c.eventually(func() string { return "the till has no alert" }, func() bool {
 			open, _ := c.tree.Children(model.MustPath(definition), "", 1)
 			return len(open) > 0
 		})
+		c.untilText(paged.String, `"site":"acme"`)
+		if got := paged.String(); strings.Contains(got, `"limit"`) {
+			t.Errorf("a page quotes the condition of device-down: %s", got)
+		}
 	})
 }

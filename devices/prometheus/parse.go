@@ -90,6 +90,9 @@ func parse(body []byte, contentType string) (*exposition, error) {
 	if errors.Is(err, memguard.ErrNoMemory) {
 		return nil, err
 	}
+	if err != nil && bytes.HasPrefix(bytes.TrimSpace(body), []byte("<")) {
+		return nil, model.Errorf(model.KindInvalid, "the response is a web page, not metrics: check the URL, and whether it needs a login")
+	}
 	if err != nil {
 		return nil, model.Errorf(model.KindInvalid, "the response is not valid metrics: %s", clip.Prefix(withoutQuotes(err), maxErrorBytes))
 	}
@@ -99,7 +102,7 @@ func parse(body []byte, contentType string) (*exposition, error) {
 var quoted = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
 
 // withoutQuotes returns a parser's error without the input that it quotes. That belongs to a series,
-// which may be hidden from a reader of last_error. A single character stays, such as the < of a web page.
+// which may be hidden from a reader of last_error. A single character stays.
 func withoutQuotes(err error) string {
 	text, _, _ := strings.Cut(err.Error(), " while parsing: ")
 	return quoted.ReplaceAllStringFunc(text, func(quote string) string {

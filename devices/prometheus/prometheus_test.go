@@ -427,4 +427,7 @@ func TestErrorQuotesNoSeries(t *testing.T) {
 			t.Errorf("%s: %v, want %q", line, err, want)
 		}
 	}
+	if _, err := parse([]byte("\n<html>vault</html>"), "text/html"); err == nil || !strings.Contains(err.Error(), "is a web page") {
+		t.Errorf("a web page: %v", err)
+	}
 }

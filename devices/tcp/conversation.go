@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"regexp"
 	"strings"
 	"sync"
 	"syscall"
@@ -195,13 +196,24 @@ func (c *conversation) explainNoMatch(err error) error {
 	case isTimeout(err) && len(c.text) == 0:
 		return model.Errorf(model.KindTimeout, "%s accepted the connection and sent nothing", endpoint)
 	case isTimeout(err):
-		return model.Errorf(model.KindTimeout, "%s sent %d bytes, and not what is expected", endpoint, len(c.text))
+		return model.Errorf(model.KindTimeout, "%s sent %s, and not what is expected", endpoint, c.summary())
 	case errors.Is(err, io.EOF) && len(c.text) == 0:
 		return fmt.Errorf("%s closed the connection without sending anything", endpoint)
 	case errors.Is(err, io.EOF):
-		return fmt.Errorf("%s sent %d bytes, not what is expected, and closed the connection", endpoint, len(c.text))
+		return fmt.Errorf("%s sent %s, not what is expected, and closed the connection", endpoint, c.summary())
 	}
 	return devices.NetworkError(fmt.Sprintf("reading from %s after %d bytes", endpoint, len(c.text)), err)
+}
+
+// statusCode matches the code at the start of a reply, as of SMTP, FTP, HTTP, POP3 or Redis.
+var statusCode = regexp.MustCompile(`^(?:HTTP/[\d.]+ )?([1-5]\d\d|-[A-Z]{3,12})[ \r-]`)
+
+// summary describes the received data without quoting it, since a reader may not see the banner.
+func (c *conversation) summary() string {
+	if code := statusCode.FindSubmatch(c.text); code != nil {
+		return fmt.Sprintf("%d bytes with the status %s", len(c.text), code[1])
+	}
+	return fmt.Sprintf("%d bytes", len(c.text))
 }
 
 func isTimeout(err error) bool {

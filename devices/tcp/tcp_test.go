@@ -150,7 +150,7 @@ func TestConversations(t *testing.T) {
 			hang(c)
 		}), "expect", "220 hello"), "ok", "", nil},
 		{"silent", with(serve(t, nil, hang), "read_banner", true, "timeout", short), "no-response", "accepted the connection and sent nothing", map[string]string{"open": "true"}},
-		{"wrong words and then silence", with(serve(t, nil, say("554 no")), "expect", "220", "timeout", short), "no-response", "sent 6 bytes, and not what is expected",
+		{"wrong words and then silence", with(serve(t, nil, say("554 no")), "expect", "220", "timeout", short), "no-response", "sent 6 bytes with the status 554, and not what is expected",
 			map[string]string{"matches": "false", "banner": `"554 no"`}},
 		{"slow-loris", with(serve(t, nil, func(c net.Conn) {
 			for {

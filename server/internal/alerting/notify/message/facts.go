@@ -207,6 +207,8 @@ func stateOf(a *Alert, event string) string {
 		return joined("; ", a.Reason, "it was sent as "+strings.Join(a.Announced, ", then as "))
 	case event == EventResolved:
 		return a.Reason
+	case event == EventWithdrawn && a.Reason == "it is no longer watched":
+		return "no longer watched, and not known to have cleared"
 	case event == EventWithdrawn:
 		return joined(": ", "no longer watched, and not known to have cleared", a.Reason)
 	case a.NoticeOf != "" && !a.Active:
@@ -219,6 +221,8 @@ func stateOf(a *Alert, event string) string {
 		return "worse than before"
 	case event == EventRaised && a.Was != "":
 		return "worse: it was " + a.Was
+	case a.Active && a.Current == "ok" && strings.HasSuffix(a.Definition, "/device-down"):
+		return "it answers now, but has kept failing, so it does not count as recovered yet"
 	}
 	return ""
 }
