@@ -55,7 +55,7 @@ func (d Driver) Open(settings devices.Settings) (devices.Device, error) {
 }
 
 var checks = slices.Concat(devices.FirstExpiryChecks, devices.FixedChecks{
-	profiles.Standard("site-redirect", "", "redirect_host"), profiles.Standard(profiles.CheckSiteSlow, "", "latency"),
+	profiles.Standard("site-redirect", "", "redirect_host"), profiles.Standard("site-slow", "", "latency"),
 	profiles.Standard("dead-address", "", "dead_addresses"),
 })
 

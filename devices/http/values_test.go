@@ -68,7 +68,7 @@ func TestValuesFromJSON(t *testing.T) {
 	poll(reply{200, "\uFEFF" + shopBody})
 	devicetest.Await(t, d.Recorder, "status UP good", "status_ 200 good", "orders 9007199254740993 good", "orders_rate 0 good",
 		"load 0.5 good", "lag - bad/not-supported", "queues/mail:depth 3 good", "queues/jobs:depth 0 good", "pools/db:free 7 good")
-	if checks, _ := d.Manager.Checks(d.ID); len(checks) != 6 || checks[5].Name != "unreadable" || d.Named("unreadable").Value.Text() != "" {
+	if checks, _ := d.Manager.Checks(d.ID); len(checks) != 7 || checks[6].Name != "unreadable" || d.Named("unreadable").Value.Text() != "" {
 		t.Errorf("the checks are %v, unreadable is %s", checks, d.Named("unreadable").Value)
 	}
 	poll(reply{200, strings.Replace(shopBody, "9007199254740993", "9007199254740992", 1)})

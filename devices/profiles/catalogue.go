@@ -21,9 +21,6 @@ const (
 // CheckCertificateChain names the check of the certificates besides a server's own.
 const CheckCertificateChain = "certificate-chain"
 
-// CheckSiteSlow names the check of a website's response time.
-const CheckSiteSlow = "site-slow"
-
 // At returns a level that is reached at a threshold.
 func At(threshold float64) Level { return Level{Threshold: &threshold} }
 
@@ -226,7 +223,7 @@ var standardChecks = []DeviceCheck{
 		Description: "A website has begun to send its visitors to another host, such as an outage page. Repair it, or accept the new state.",
 	},
 	{
-		Name: CheckSiteSlow, Unit: "s", Warning: At(3), Hysteresis: 1, Delay: delayLong, Message: "{device} takes {value} to answer",
+		Name: "site-slow", Incidental: true, Unit: "s", Warning: At(3), Hysteresis: 1, Delay: delayLong, Message: "{device} takes {value} to answer",
 		Description: "A website has been slow in every poll. Its times for DNS, connecting, TLS and the first byte show where.",
 	},
 	{

@@ -3,11 +3,9 @@ package coverage
 import (
 	"slices"
 
-	"banyan/devices/profiles"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/checks"
-	"banyan/server/internal/alerting/checks/rule"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
 	"banyan/tree"
@@ -88,13 +86,6 @@ func (v *survey) countVisible(definitions []model.Path) (n int) {
 }
 
 func (v *survey) addWatch(e *entry, w *alerts.Watch) {
-	// A website's response time only says more about its reachability.
-	rules, availability := v.Checks.Rules(e.Path)
-	timesSite := func(r *rule.Rule) bool { return r.Name == profiles.CheckSiteSlow && r.Enabled }
-	if w.Checks > 0 && slices.ContainsFunc(rules, timesSite) {
-		w.Checks--
-	}
-
 	e.Checks += w.Checks
 	e.Definitions += v.countVisible(w.Definitions)
 	checksContent := e.Schema.Kind == "http" && e.SettingNamed("body_contains").Text()+e.SettingNamed("body_pattern").Text() != ""
@@ -108,7 +99,7 @@ func (v *survey) addWatch(e *entry, w *alerts.Watch) {
 	if !w.QuietBy.IsRoot() {
 		e.Watched.problem(note{Cause: causeQuietChecks, About: w.QuietBy})
 	}
-	if availability == checks.Awaited || w.Awaited {
+	if _, availability := v.Checks.Rules(e.Path); availability == checks.Awaited || w.Awaited {
 		e.Watched.doubt(note{Cause: causeAwaited})
 	}
 	if !v.seesAllFor(e, alerts.Root) {
