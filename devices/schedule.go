@@ -224,6 +224,9 @@ func (l *instance) finishPoll(ctx context.Context, pollCtx *Pace, request *pollR
 	l.planRetry(f)
 	l.outcomes.add(!f.none(), time.Now())
 	l.publishPoll(f, took)
+	if !f.none() {
+		l.outcomes.lastError = l.report.text
+	}
 	l.completeRequest(request, Poll{Began: model.TimeOf(began), Took: took, Polls: l.report.polls}, l.callError(err))
 	if l.stuck {
 		l.completeRequest(l.pollRequest, Poll{}, l.errStuck())

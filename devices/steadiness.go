@@ -1,6 +1,7 @@
 package devices
 
 import (
+	"math"
 	"math/bits"
 	"time"
 
@@ -33,6 +34,11 @@ const (
 // the device was started.
 type Steadiness struct {
 	FailedPercent float64 // of the recent polls
+	LastError     string  // of the last failed poll
+
+	// FailingSince is the first failure that good polls have not made up for, and GoodSince the first good
+	// poll after the last failure. Each is zero if there is none.
+	FailingSince, GoodSince time.Time
 
 	Intermittent bool // polls keep failing, with good ones between them
 	Relapsing    bool // it has failed again soon after a failure, so a good poll proves no recovery yet
@@ -48,9 +54,11 @@ type pollRecord struct {
 	goodSince time.Time
 	steady    bool
 
-	lapses    int // runs of failed polls that good polls have not made up for
-	run       int // length of the last run
-	relapsing bool
+	lapses       int // runs of failed polls that good polls have not made up for
+	run          int // length of the last run
+	relapsing    bool
+	failingSince time.Time
+	lastError    string
 }
 
 // add records the outcome of a poll.
@@ -58,6 +66,10 @@ func (r *pollRecord) add(failed bool, now time.Time) {
 	r.polls = min(r.polls+1, recentPolls)
 	r.failures = r.failures << 1 & (1<<recentPolls - 1)
 	if failed {
+		if r.lapses == 0 {
+			r.failingSince = now
+		}
+		r.goodSince = time.Time{}
 		r.addFailure()
 		return
 	}
@@ -73,6 +85,7 @@ func (r *pollRecord) add(failed bool, now time.Time) {
 	if r.steady || r.good >= provingPolls*r.lapses {
 		r.lapses = 0
 		r.relapsing = false
+		r.failingSince = time.Time{}
 	}
 }
 
@@ -105,7 +118,8 @@ func (m *Manager) Steadiness(id model.ContextID) Steadiness {
 	defer l.mu.Unlock()
 	r := &l.outcomes
 	return Steadiness{
-		FailedPercent: 100 * float64(bits.OnesCount64(r.failures)) / float64(max(r.polls, 1)),
+		FailedPercent: math.Round(100 * float64(bits.OnesCount64(r.failures)) / float64(max(r.polls, 1))),
 		Intermittent:  r.intermittent(), Relapsing: r.relapsing, Steady: r.steady,
+		LastError: r.lastError, FailingSince: r.failingSince, GoodSince: r.goodSince,
 	}
 }

@@ -1,6 +1,7 @@
 package topologies
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
@@ -155,5 +156,69 @@ func TestSlowSiteIsAWarning(t *testing.T) {
 		n.mustCallChecks("berlin", "set", "path=/devices/shop", "check=site-slow", "warning=0")
 		n.same("slow for a while", n.activeAt("berlin", 4*time.Minute), "")
 		n.same("slow for long", n.activeAt("berlin", 2*time.Minute), "shop takes 0s")
+	})
+}
+
+// flakyServer is a website and an exporter with a full disk, whose status a test chooses for each request.
+type flakyServer struct {
+	requests atomic.Int64
+	status   atomic.Pointer[func(request int64) int]
+}
+
+func (s *flakyServer) answer(status func(request int64) int) { s.status.Store(&status) }
+
+func (s *flakyServer) always(status int) { s.answer(func(int64) int { return status }) }
+
+func (s *flakyServer) serve(w http.ResponseWriter, _ *http.Request) {
+	status := (*s.status.Load())(s.requests.Add(1))
+	w.WriteHeader(status)
+	for name, value := range map[string]int{"size_bytes": 1e9, "avail_bytes": 1e7, "free_bytes": 1e7, "readonly": 0, "device_error": 0} {
+		fmt.Fprintf(w, "node_filesystem_%s{device=\"/dev/sda1\",fstype=\"ext4\",mountpoint=\"/var\"} %d\n", name, value)
+	}
+}
+
+func TestMessagesAboutFailingPollsTellTheTruth(t *testing.T) {
+	needs.Time(t)
+	shop := &flakyServer{}
+	shop.always(http.StatusOK)
+	url := serveWithoutKeepAlive(t, shop.serve)
+	withInbox(t, func(n *alertNetwork, in *inbox) {
+		n.create("berlin", "/routes/ops", "route", "channel=/channels/push", "paths=/devices/shop")
+		n.create("berlin", "/devices/shop", "http", "url="+url)
+		time.Sleep(time.Minute)
+		message := func() string { return n.alerts("berlin")[0].GetMessage() }
+
+		first := shop.requests.Load()
+		shop.answer(func(request int64) int { return map[bool]int{true: 500, false: 200}[request == first+1] })
+		time.Sleep(time.Minute)
+		shop.always(http.StatusBadGateway)
+		in.expect(n, time.Minute, "team", "shop is down", "502")
+		shop.always(http.StatusOK)
+		in.expect(n, 30*time.Minute, "team", "RESOLVED", "!Lasted: 2 min", "!Lasted: 3 min", "!Lasted: 4 min")
+
+		shop.answer(func(request int64) int { return map[bool]int{true: 503, false: 200}[request%2 == 0] })
+		in.expect(n, 8*time.Minute, "team", "some of the time", "The last error: ", "503", "!Value:", time.Now().UTC().Format("Since: 2006-01-02 15:04"))
+		shop.always(http.StatusOK)
+		in.expect(n, 30*time.Minute, "team", "RESOLVED", "Lasted: 7 min")
+
+		shop.answer(func(request int64) int { return map[bool]int{true: 503, false: 200}[request%4 < 2] })
+		time.Sleep(15 * time.Minute)
+		n.contains("a device that is down half of the time", message(), "(failed in about 50 % of its polls)")
+		shop.always(http.StatusServiceUnavailable)
+		time.Sleep(30 * time.Minute)
+		n.contains("a device that is down for good", message(), "shop is down (failed): ")
+	})
+}
+
+func TestFailedPollsDelayNoOtherCheck(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	host := &flakyServer{}
+	host.answer(func(request int64) int { return map[bool]int{true: 503, false: 200}[request%2 == 0] })
+	url := serveWithoutKeepAlive(t, host.serve)
+	inNetworkOf(t, oneNode, func(n *alertNetwork) {
+		n.create("berlin", "/devices/app", "prometheus", "url="+url, "profile=node-exporter")
+		n.omits("before its delay", n.activeAt("berlin", 4*time.Minute), "app: the file")
+		n.contains("soon after its delay", n.activeAt("berlin", 2*time.Minute), "app: the file")
 	})
 }

@@ -1,9 +1,12 @@
 package alerts
 
 import (
+	"fmt"
+	"math"
 	"slices"
 
 	"banyan/devices"
+	"banyan/model"
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/alerts/dependents"
 	"banyan/server/internal/alerting/alerts/lifecycle"
@@ -71,6 +74,71 @@ func (e *engine) awaitsSteadyPolls(in *instance) bool {
 	watched := slices.ContainsFunc(e.byPath[in.path], func(other *instance) bool {
 		return other.check != nil && other.check.countsFailedPolls() && other.check.Enabled
 	})
-	device, _ := e.Tree.Lookup(in.path)
-	return watched && e.Steadiness(device.ID).Relapsing
+	return watched && e.pollsOf(in).Relapsing
+}
+
+// pollsOf returns how steadily the device of an instance's variable answers.
+func (e *engine) pollsOf(in *instance) devices.Steadiness {
+	if in.mounted || e.Steadiness == nil {
+		return devices.Steadiness{}
+	}
+	device, _ := e.deviceOf(in.path)
+	return e.Steadiness(device.ID)
+}
+
+// Ceased implements lifecycle.Witness. The wait for steady polls is no part of a fault.
+func (h host) Ceased() model.Time {
+	isOfPolls := h.in.isDeviceDown() || h.in.check != nil && h.in.check.countsFailedPolls()
+	if !isOfPolls {
+		return 0
+	}
+	if since := h.e.pollsOf(h.in).GoodSince; !since.IsZero() {
+		return model.TimeOf(since)
+	}
+	return 0
+}
+
+// followOutage keeps the message of an active device-down true: its cause can change, and so can the
+// share of the polls that fail.
+func (e *engine) followOutage(in *instance) {
+	if in.reportsOutage() && e.latest(in.path, in.variable).Value.Equal(in.value) {
+		in.recheck = e.pollsOf(in).Intermittent
+		e.renderAgain(in)
+	}
+}
+
+// stateWithShare returns what the message of device-down says of a state.
+func (e *engine) stateWithShare(in *instance, state string) string {
+	if !in.isDeviceDown() {
+		return state
+	}
+	if polls := e.pollsOf(in); polls.Intermittent {
+		return fmt.Sprintf("%s in about %.0f %% of its polls", state, 10*math.Round(polls.FailedPercent/10))
+	}
+	return state
+}
+
+// describeFailedPolls adds what only the record of polls has to an occurrence of failed-polls.
+func (e *engine) describeFailedPolls(in *instance, r *lifecycle.Record) {
+	polls := e.pollsOf(in)
+	r.Value = "" // the device's state is that of one poll
+	if polls.LastError != "" {
+		r.Description = lifecycle.Shorten(r.Description+" The last error: "+polls.LastError, lifecycle.MaxMessageBytes)
+	}
+	if !polls.FailingSince.IsZero() {
+		r.Began = model.TimeOf(polls.FailingSince)
+	}
+}
+
+// bridgeFailedPolls lets the delay of a check run through the brief lapses of a device that keeps failing,
+// if the fault is there before and after. Otherwise every check of that device would be late.
+func (e *engine) bridgeFailedPolls(in *instance, verdict lifecycle.Verdict) {
+	resumes := verdict == lifecycle.Raise && in.Pending() && in.Timer.Paused != 0
+	if !resumes || in.check == nil {
+		return
+	}
+	isBrief := e.Now().Sub(in.Timer.Paused.Std()) <= in.policy().Delay/2
+	if isBrief && e.pollsOf(in).Relapsing {
+		in.Timer.Paused = 0
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"banyan/access"
+	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/alerts/dependents"
@@ -41,11 +42,11 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 			r.Value = "" // the state of the device says nothing about them
 			k.loss.hide(r, in.path)
 		}
-		if k.countsFailedPolls() {
-			r.Value = measure
-		}
 		r.Labels = map[string]string{labelCheck: k.Name}
 		r.Description = lifecycle.Shorten(cmp.Or(in.def.description, k.Description), lifecycle.MaxMessageBytes)
+		if k.countsFailedPolls() {
+			e.describeFailedPolls(in, r)
+		}
 	}
 	e.markAfterUpgrade(in, r)
 
@@ -63,6 +64,9 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 		}
 	}
 	quote(in.variable)
+	if in.check != nil && in.check.countsFailedPolls() {
+		quote(devices.VariableLastError)
+	}
 	lookup := func(name string) string {
 		switch group, member, _ := strings.Cut(name, "."); group {
 		case "device":
@@ -81,7 +85,7 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 		case "variable":
 			return in.variable
 		case "value":
-			return r.Value
+			return e.stateWithShare(in, r.Value)
 		case "node":
 			return ownerName(&c, e.Name)
 		case "unit":

@@ -59,6 +59,7 @@ func (e *engine) judge(in *instance) {
 		in.Worsen(e.step(in, nil), r.Message)
 	}
 
+	e.bridgeFailedPolls(in, verdict)
 	e.observe(in, verdict, reason)
 	// An alert that is about to clear stays behind its root cause, or it would be announced first.
 	if in.Active() && verdict != lifecycle.Clear {
@@ -274,6 +275,7 @@ func (e *engine) conditionVerdict(in *instance) (lifecycle.Verdict, string) {
 		in.recheck = true
 		return lifecycle.Hold, ""
 	case raise:
+		e.followOutage(in)
 		return lifecycle.Raise, ""
 	}
 

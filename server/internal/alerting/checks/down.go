@@ -25,7 +25,7 @@ var DeviceDown = profiles.DeviceCheck{
 var FailedPolls = profiles.DeviceCheck{
 	Name: "failed-polls", Variable: devices.VariableState, Unit: "%", Warning: profiles.At(10), Delay: 5 * time.Minute, Transient: "true",
 	Message:     "{device} works only some of the time: {measure} % of its recent polls have failed",
-	Description: "Polls keep failing, with good ones between them. Look for overload, a poor line, or a broken server behind a load balancer. The node's log has the errors.",
+	Description: "Polls keep failing, with good ones between them. Look for overload, a poor line, or a broken server behind a load balancer.",
 }
 
 // availabilityAlias is what `banyan add` calls DeviceDown. The functions set and unset accept that

@@ -52,6 +52,12 @@ type Machine struct {
 // Gate is a Host that can put off raising an alert whose delay is over.
 type Gate interface{ Waits() bool }
 
+// Witness is a Host that may hold an alert active after its fault has ceased.
+type Witness interface {
+	// Ceased returns when that was, or zero.
+	Ceased() model.Time
+}
+
 // Timer measures for how long a verdict was observed. Input that cannot be trusted pauses it, and
 // only another trusted verdict resets it.
 type Timer struct {

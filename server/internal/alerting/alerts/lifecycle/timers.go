@@ -1,6 +1,7 @@
 package lifecycle
 
 import (
+	"cmp"
 	"time"
 
 	"banyan/model"
@@ -119,6 +120,9 @@ func (m *Machine) Tick(s Step) {
 			}
 		case clearTimer:
 			r.Ceased = m.Timer.firstSeen(s.Now)
+			if w, is := s.Host.(Witness); is && w.Ceased() > cmp.Or(r.Began, r.Since) {
+				r.Ceased = w.Ceased()
+			}
 			m.clear(s, Entry{Text: r.Recovered})
 		case expiryTimer:
 			m.clear(s, Entry{Text: "it did not recur in time"})
