@@ -206,7 +206,8 @@ func (c *conversation) explainNoMatch(err error) error {
 }
 
 // statusCode matches the code at the start of a reply, as of SMTP, FTP, HTTP, POP3 or Redis.
-var statusCode = regexp.MustCompile(`^(?:HTTP/[\d.]+ )?([1-5]\d\d|-[A-Z]{3,12})[ \r-]`)
+// Redis accepts the start of a transaction before it refuses a command in it.
+var statusCode = regexp.MustCompile(`^(?:HTTP/[\d.]+ |\+OK\r\n)?([1-5]\d\d|-[A-Z]{3,12})[ \r-]`)
 
 // summary describes the received data without quoting it, since a reader may not see the banner.
 func (c *conversation) summary() string {

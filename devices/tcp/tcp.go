@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/netip"
 	"time"
@@ -77,7 +78,8 @@ func (d *device) Write(context.Context, int, model.Value, devices.Publisher) err
 func (d *device) Close() error { return nil }
 
 // Discover connects to one port, which the hint address names: ":22". As for SNMP, a host before it
-// is ignored, so that one hint serves both kinds.
+// is ignored, so that one hint serves both kinds. A well-known service that proves healthy gets its
+// ServiceSettings.
 func (Driver) Discover(ctx context.Context, at netip.Addr, hints devices.Settings) (devices.Found, bool, error) {
 	var port uint16
 	_, digits, _ := net.SplitHostPort(hints["address"].Text()) // empty if it is malformed
@@ -85,13 +87,31 @@ func (Driver) Discover(ctx context.Context, at netip.Addr, hints devices.Setting
 		return devices.Found{}, false, devices.BadSetting("address", "it has to name the port to look for, like :22")
 	}
 	endpoint := devices.Endpoint{Host: at.String(), Port: port}
+	found := devices.Settings{"address": model.String(endpoint.String())}
 	c := conversation{options: options{endpoint: endpoint, wanted: wantedOpen}}
-	if err := c.run(ctx); err != nil {
+	service := ServiceSettings(port, hints)
+	if service != nil {
+		all := maps.Clone(hints)
+		maps.Copy(all, found)
+		maps.Copy(all, service)
+		resolved, err := devices.Resolve(devices.Complete(schema), all)
+		if err != nil {
+			return devices.Found{}, false, err
+		}
+		if c.options, err = parse(resolved); err != nil {
+			return devices.Found{}, false, err
+		}
+	}
+
+	err := c.run(ctx)
+	if !c.open {
 		return devices.Found{}, false, ctx.Err()
 	}
+	if err == nil {
+		maps.Copy(found, service)
+	}
 	return devices.Found{
-		Kind: Kind, Name: endpoint.String(), Description: fmt.Sprintf("accepts connections on port %d", port),
-		Settings: devices.Settings{"address": model.String(endpoint.String())},
+		Kind: Kind, Name: endpoint.String(), Description: fmt.Sprintf("accepts connections on port %d", port), Settings: found,
 	}, true, nil
 }
 

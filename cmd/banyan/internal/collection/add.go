@@ -172,6 +172,9 @@ func (p *proposal) print(c *cli.Invocation, address string) error {
 	}
 	t.Add("kind", p.Kind)
 	t.Add("address", address)
+	if expected := cmp.Or(p.Settings["expect"], p.Settings["expect_pattern"]); expected != "" {
+		t.Add("expects", expected)
+	}
 	if len(p.Profiles) > 0 {
 		t.Add("profile", strings.Join(p.Profiles, ", "))
 	}

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"banyan/devices"
+	"banyan/devices/tcp"
 	"banyan/model"
 )
 
@@ -87,12 +88,14 @@ type candidate struct {
 	mayPrint      bool   // a printer would print the request, so it waits for a printerTest
 	withheld      bool   // it was not polled for that reason
 
+	service devices.Settings // of a TCP port: what its usual service must answer
+
 	trial devices.Trial
 	err   error
 }
 
 // candidates returns what may be at the address, the most informative first.
-func (a parsedAddress) candidates() []*candidate {
+func (a parsedAddress) candidates(hints map[string]string) []*candidate {
 	var all []*candidate
 	add := func(kind string, addresses ...string) {
 		for _, address := range addresses {
@@ -113,12 +116,15 @@ func (a parsedAddress) candidates() []*candidate {
 		if a.schemeless {
 			plain := *a.url
 			plain.Scheme = "http"
-			all = append(all, parsedAddress{Endpoint: a.Endpoint, url: &plain}.candidates()...)
+			all = append(all, parsedAddress{Endpoint: a.Endpoint, url: &plain}.candidates(hints)...)
 		}
 	case a.Port != 0:
 		add("prometheus", a.asURL("http", a.Port, "/metrics"), a.asURL("https", a.Port, "/metrics"))
 		add("snmp", a.withPort(a.Port))
 		add("http", a.asURL("https", a.Port, "/"), a.asURL("http", a.Port, "/"))
+		if service := tcp.ServiceSettings(a.Port, hints); service != nil {
+			all = append(all, &candidate{kind: "tcp", address: a.withPort(a.Port), service: service})
+		}
 		add("tcp", a.withPort(a.Port))
 	default:
 		add("prometheus", a.asURL("http", portNodeExporter, "/metrics"), a.asURL("http", portWindowsExporter, "/metrics"))

@@ -3,6 +3,7 @@ package devicehub
 import (
 	"context"
 	"errors"
+	"maps"
 	"net/url"
 	"strings"
 	"testing"
@@ -40,7 +41,7 @@ func TestCandidates(t *testing.T) {
 			t.Fatal(err)
 		}
 		name := func(one *candidate) string { return one.kind + one.version + " " + one.address }
-		all := at.candidates()
+		all := at.candidates(nil)
 		pollCandidates(t.Context(), &printerTest{at: at}, all, func(_ context.Context, one *candidate) {
 			one.trial = devices.Trial{Good: 1, Values: map[string]model.Value{"series": model.Int64(1), "status": model.Int64(200)}}
 			switch service := c.services[name(one)]; service {
@@ -88,7 +89,7 @@ func FuzzAddress(f *testing.F) {
 		if err != nil {
 			return
 		}
-		for _, c := range at.candidates() {
+		for _, c := range at.candidates(nil) {
 			if addressSettings[c.kind] != "url" {
 				continue
 			}
@@ -97,4 +98,34 @@ func FuzzAddress(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestWellKnownPortExpectsItsService(t *testing.T) {
+	for _, c := range []struct {
+		address string
+		hints   map[string]string
+		healthy bool
+		want    map[string]string
+	}{
+		{"h:25", nil, true, map[string]string{"expect_pattern": "^220[ -]"}},
+		{"h:995", map[string]string{"ca": "x"}, true, map[string]string{"expect_pattern": `^\+OK`, "tls": "true"}},
+		{"h:6379", nil, true, map[string]string{"send": "MULTI\nPING\nEXEC\nQUIT\n", "expect": "+PONG"}},
+		{"h:25", nil, false, nil},
+		{"h:25", map[string]string{"starttls": "smtp"}, true, nil},
+		{"h:26", nil, true, nil},
+	} {
+		at, _ := parseAddress(c.address)
+		all := at.candidates(c.hints)
+		pollKinds(t.Context(), all, func(_ context.Context, one *candidate) {
+			if one.kind == "tcp" && (c.healthy || one.service == nil) {
+				one.trial.Good = 1
+			}
+		})
+
+		got := bestCandidates(at, all)[0].settings()
+		delete(got, "address")
+		if !maps.Equal(got, c.want) {
+			t.Errorf("%s with %v: got %q, want %q", c.address, c.hints, got, c.want)
+		}
+	}
 }

@@ -96,7 +96,7 @@ func (h *Hub) inspect(ctx context.Context, c *candidate, texts map[string]string
 
 // candidatesFor returns the candidates of the wanted kind, or of any, to which all hints apply.
 func (h *Hub) candidatesFor(at parsedAddress, kind string, hints map[string]string) ([]*candidate, error) {
-	all := slices.DeleteFunc(at.candidates(), func(c *candidate) bool {
+	all := slices.DeleteFunc(at.candidates(hints), func(c *candidate) bool {
 		otherVersion := c.version != "" && hints["version"] != ""
 		return !h.kinds.IsDevice(c.kind) || otherVersion || c.kind != cmp.Or(kind, c.kind)
 	})
@@ -129,6 +129,9 @@ func (c *candidate) settings() map[string]string {
 	texts := map[string]string{addressSettings[c.kind]: c.address}
 	if c.version != "" {
 		texts["version"] = c.version
+	}
+	for name, value := range c.service {
+		texts[name] = value.String()
 	}
 	return texts
 }
@@ -203,7 +206,8 @@ func (c *candidate) row(name, label string, device model.Value) []model.Value {
 func failedAttempts(all []*candidate) model.Value {
 	table := textTable("kind", "address", "problem")
 	for _, c := range all {
-		if c.err != nil && !c.answered() && c.version == "" {
+		isVariant := c.version != "" || c.service != nil
+		if c.err != nil && !c.answered() && !isVariant {
 			table.Rows = append(table.Rows, textRow(c.kind, c.address, c.problem()))
 		}
 	}

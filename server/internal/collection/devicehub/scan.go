@@ -176,7 +176,7 @@ func (s *scanner) try(ctx context.Context, t *target, pace <-chan time.Time) *ma
 // candidates returns the same candidates as for propose. A print port waits for the printer test
 // even if the user has named it.
 func (s *scanner) candidates(at parsedAddress) []*candidate {
-	all := slices.DeleteFunc(at.candidates(), func(c *candidate) bool {
+	all := slices.DeleteFunc(at.candidates(nil), func(c *candidate) bool {
 		otherVersion := c.version != "" && s.hints["version"] != ""
 		return !s.hub.kinds.IsDevice(c.kind) || otherVersion
 	})

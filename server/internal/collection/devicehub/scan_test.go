@@ -58,7 +58,7 @@ func TestOnlyKnownComputersAreAskedOnPrintPorts(t *testing.T) {
 
 		at := parsedAddress{Endpoint: devices.Endpoint{Host: "h"}}
 		asked := false
-		pollCandidates(t.Context(), &printerTest{at: at, strict: true}, at.candidates(), func(_ context.Context, c *candidate) {
+		pollCandidates(t.Context(), &printerTest{at: at, strict: true}, at.candidates(nil), func(_ context.Context, c *candidate) {
 			if c.address == "http://h:9100/metrics" {
 				asked = true
 			}
