@@ -118,6 +118,9 @@ func (n note) describe(site string) (detail, remedy string) {
 	if !known {
 		return "the site reports " + string(n.Cause), "run `banyan coverage` at the site"
 	}
+	if n.Cause == causeOnlyReachability && n.Text != "" {
+		w.remedy = "{text}; or define an alert on a value"
+	}
 	r := strings.NewReplacer("{about}", n.About.String(), "{text}", n.Text, "{site}", strings.TrimSuffix(site, "/"))
 	return r.Replace(w.detail), r.Replace(w.remedy)
 }

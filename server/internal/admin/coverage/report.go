@@ -207,6 +207,9 @@ func (j *evaluator) evaluate(e *entry, subject model.Path, aspect string, found 
 	}
 
 	key := holeKey{site: e.site, ofSite: e.isSite(), state: stateHole, aspect: aspect, why: cmp.Or(found.Doubt, found.Problem, note{Cause: defaultCause})}
+	if key.why.Cause == causeOnlyReachability {
+		key.why.Text = contentChecks[e.Schema.Kind].advice
+	}
 	if key.acceptance = j.accepted.of(subject, aspect); key.acceptance != nil {
 		key.state = stateAccepted
 	} else if key.why == found.Doubt {

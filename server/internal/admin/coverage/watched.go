@@ -11,6 +11,16 @@ import (
 	"banyan/tree"
 )
 
+// contentChecks holds, by kind, the settings that make a poll check the answer, and how to advise them.
+var contentChecks = map[string]struct {
+	settings []string
+	advice   string
+}{
+	"http": {[]string{"body_contains", "body_pattern"}, "set body_contains to a text of the working page"},
+	"tcp":  {[]string{"expect", "expect_pattern"}, "set expect to a text of a healthy answer, and send if the server must be asked first"},
+	"dns":  {[]string{"expected_answers"}, "set expected_answers"},
+}
+
 // addWatches adds this node's checks and definitions, and the alerts that they would raise.
 func (v *survey) addWatches() {
 	watches := make(alerts.Watches, len(v.entries))
@@ -88,7 +98,7 @@ func (v *survey) countVisible(definitions []model.Path) (n int) {
 func (v *survey) addWatch(e *entry, w *alerts.Watch) {
 	e.Checks += w.Checks
 	e.Definitions += v.countVisible(w.Definitions)
-	checksContent := e.Schema.Kind == "http" && e.SettingNamed("body_contains").Text()+e.SettingNamed("body_pattern").Text() != ""
+	checksContent := slices.ContainsFunc(contentChecks[e.Schema.Kind].settings, func(name string) bool { return e.SettingNamed(name).Text() != "" })
 	reportsAlarms := e.Schema.Kind == "bacnet" && slices.Contains([]string{"read", "register"}, e.SettingNamed("alarms").Text())
 	watchesItself := reportsAlarms || checksContent
 	e.Watched.Covered = e.Watched.Covered || e.Checks+e.Definitions > 0 || watchesItself
