@@ -206,7 +206,7 @@ func TestBadServers(t *testing.T) {
 		{"garbage", with(serve(t, func(query []byte, reply func([]byte)) {
 			reply(append(query[:2:2], "\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff garbage"...))
 		}, nil)), "failed", "the answer cannot be read", nil},
-		{"SERVFAIL without a question", with(serve(t, always(func(m *dns.Msg) { m.Rcode, m.Question, m.Answer = dns.RcodeServerFailure, nil, nil }), nil)), "failed", "the answer is SERVFAIL", nil},
+		{"SERVFAIL without a question", with(serve(t, always(func(m *dns.Msg) { m.Rcode, m.Question, m.Answer = dns.RcodeServerFailure, nil, nil }), nil)), "failed", " for www.example.org: the answer is SERVFAIL", nil},
 		{"a code that is unknown", with(serve(t, always(func(m *dns.Msg) { m.Rcode, m.Answer = 13, nil }), nil)), "failed", "the answer is RCODE13", nil},
 		{"truncated", with(serve(t, truncated, stream(func(c net.Conn, a []byte) { _, _ = c.Write(a) }))), "ok", "", map[string]string{"truncated": "true", "count": `"1"`}},
 		{"truncated, no tcp", with(serve(t, truncated, nil)), "no-response", "does not fit into udp; over tcp: connecting to", nil},

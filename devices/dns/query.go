@@ -1,6 +1,7 @@
 package dns
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/binary"
@@ -56,7 +57,10 @@ func (q *query) run(ctx context.Context) error {
 		q.answer = nil
 		return err
 	}
-	return q.checkAnswer()
+	if err := q.checkAnswer(); err != nil {
+		return fmt.Errorf("asking %s for %s: %w", q.options.endpoint, cmp.Or(strings.TrimSuffix(q.options.name, "."), "."), err)
+	}
+	return nil
 }
 
 func (q *query) overUDP(ctx context.Context) error {

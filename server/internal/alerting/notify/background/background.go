@@ -78,7 +78,7 @@ func (f *Finder) addressOf(a *message.Alert, r Reader) string {
 		return ""
 	}
 
-	for _, name := range []string{"url", "address", "host"} {
+	for _, name := range []string{"url", "address", "host", "server"} {
 		i := device.Schema.SettingIndex(name)
 		entity := access.Entity{Path: device.Path, Kind: device.Schema.Kind, Sort: model.EntrySetting, Name: name}
 		if i >= 0 && !device.Schema.Settings[i].Secret && r.sees(entity) {
