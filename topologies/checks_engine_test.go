@@ -161,7 +161,7 @@ func TestHeavyQuietChecksAndOlderBuiltinsGiveOneAlert(t *testing.T) {
 		n.set("berlin", "/checks:notify", "false")
 		expires := time.Date(2026, 1, 4, 12, 0, 0, 0, time.UTC)
 		r.change(func() { r.certificate, r.rows["a"] = expires, rackRow{"down", 20, 0} })
-		alerts := n.expect(70*time.Second, "hq", "the certificate of r1 expires at 2026-01-04T12:00:00Z", "r1: a is down [maintenance]")
+		alerts := n.expect(70*time.Second, "hq", "the certificate of r1 expires at 2026-01-04 12:00:00 UTC", "r1: a is down [maintenance]")
 		if alerts[1].GetCause() != "/sites/berlin/checks" {
 			n.Errorf("the cause is %s", alerts[1].GetCause())
 		}

@@ -61,7 +61,7 @@ func (t Template) Render(lookup func(name string) string) string {
 	for i := 0; i < len(t); i++ {
 		part := t[i]
 		if i%2 == 1 {
-			part = lifecycle.Shorten(lookup(part), lifecycle.MaxMessageBytes)
+			part = lifecycle.Shorten(plainTime(lookup(part)), lifecycle.MaxMessageBytes)
 			unitFollows := i+2 < len(t) && t[i+1] == " " && t[i+2] == "unit"
 			if unitFollows && part != "" {
 				part = Quantity(part, lookup("unit"))

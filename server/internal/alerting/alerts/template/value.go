@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"banyan/model"
@@ -23,6 +24,18 @@ func Text(v model.Value) string {
 		return strconv.FormatFloat(f, 'g', 6, 64)
 	}
 	return lifecycle.Shorten(Opaque(v).String(), lifecycle.MaxValueBytes)
+}
+
+// plainTime rewrites a time from Text for a sentence. Any other text stays as it is.
+func plainTime(text string) string {
+	if !strings.HasSuffix(text, "Z") {
+		return text
+	}
+	at, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		return text
+	}
+	return at.Format("2006-01-02 15:04:05 UTC")
 }
 
 // rounded keeps four digits of a duration, and whole seconds of a long one.

@@ -27,3 +27,11 @@ func TestValuesHaveSensibleDigits(t *testing.T) {
 		}
 	}
 }
+
+func TestMessagesHavePlainTimes(t *testing.T) {
+	value := Text(model.Instant(model.TimeOf(time.Date(2027, 1, 15, 2, 8, 54, 0, time.UTC))))
+	got := Template{"expires at ", "value", ""}.Render(func(string) string { return value })
+	if got != "expires at 2027-01-15 02:08:54 UTC" || value != "2027-01-15T02:08:54Z" {
+		t.Errorf("the message is %q, and the value %q", got, value)
+	}
+}
