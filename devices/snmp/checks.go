@@ -156,8 +156,8 @@ func (d *device) selectChecks(p *plan) (valued bool) {
 		valued = valued || s.hasValue && !slices.Contains(notHardware, c.Name)
 	}
 
-	// Rebuild the list only if a decision has changed. The extra element forces the first build.
-	if outcomes = append(outcomes, true); !slices.Equal(outcomes, w.outcomes) {
+	// Rebuild the list only if a decision has changed. The last element also forces the first build.
+	if outcomes = append(outcomes, d.hasStalled); !slices.Equal(outcomes, w.outcomes) {
 		list := d.listChecks(p, outcomes, points)
 		w.outcomes = outcomes
 		w.checks.Store(&list)
@@ -209,6 +209,9 @@ func (d *device) listChecks(p *plan, applies []bool, points getter) []profiles.D
 	}
 	if len(d.processes.names) > 0 {
 		list = append(list, devices.ProcessChecks()...)
+	}
+	if d.hasStalled {
+		list = append(list, stallCheck)
 	}
 	return list
 }

@@ -69,7 +69,7 @@ func (Driver) Checks() []profiles.DeviceCheck {
 	for _, variable := range []int{healthTemperature, healthFans, healthPowerSupplies} {
 		all = append(all, summaryCheck(variable))
 	}
-	return all
+	return append(all, stallCheck)
 }
 
 // summaryCheck returns a check on a health variable, for a source whose own point is not published.

@@ -2,6 +2,7 @@ package snmp
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -113,6 +114,9 @@ type device struct {
 	tables    []*tableState
 	lookups   map[oid]map[string]reading // columns of other tables, cached for the current poll
 
+	stalled    []string // the tables that have stalled in this poll
+	hasStalled bool     // a table has stalled in some poll
+
 	objectID            string              // sysObjectID when the profiles were chosen
 	restarted           bool                // the device has restarted since the profiles were chosen
 	detectedEarly       bool                // the device had just started when the profiles were chosen
@@ -222,7 +226,7 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	}
 
 	at := model.TimeOf(now.wall)
-	problemsUpdate := devices.Update{Variable: variableProblems, Value: model.String(joinProblems(append(d.pointProblems(p), problems...))), Source: at}
+	problemsUpdate := devices.Update{Variable: variableProblems, Value: model.String(joinProblems(slices.Concat(d.stallProblems(), d.pointProblems(p), problems))), Source: at}
 	publish.Publish(d.appendHealth([]devices.Update{problemsUpdate, d.actualInterval(ctx, at)}, p, at))
 	return nil
 }
@@ -314,6 +318,10 @@ func (d *device) pointUpdates(p *plan, now *moment) []devices.Update {
 // pollTables reads and publishes the tables in order.
 func (d *device) pollTables(ctx context.Context, publish devices.Publisher) (problems []string, err error) {
 	clear(d.lookups)
+	d.stalled = nil
+	d.session.inTables = true
+	defer func() { d.session.inTables = false }()
+
 	var keep []string
 	for _, t := range d.tables {
 		some, err := d.pollTable(ctx, t, publish)
@@ -321,7 +329,7 @@ func (d *device) pollTables(ctx context.Context, publish devices.Publisher) (pro
 			return nil, err
 		}
 		problems = append(problems, some...)
-		if t.shown {
+		if t.shown || slices.Contains(d.stalled, t.declared.Name) {
 			keep = append(keep, t.declared.Name)
 		}
 	}
@@ -343,14 +351,19 @@ func (d *device) pollTable(ctx context.Context, t *tableState, publish devices.P
 		t.scratch = nil
 	}()
 	t.statics.begin(d.epoch(), d.session.now())
-	if problems, err = t.read(ctx, d); err != nil {
+	problems, readErr := t.read(ctx, d)
+	if readErr == nil {
+		defer t.lendLookups(d.lookups)()
+		readErr = d.lookUp(ctx, t)
+	}
+	if err := d.tolerateStall(ctx, t.declared.Name, readErr); err != nil {
 		return nil, err
 	}
-	defer t.lendLookups(d.lookups)()
-	if err := d.lookUp(ctx, t); err != nil {
-		return nil, err
-	}
+
 	defer devices.PaceOf(ctx).Pause()()
+	if readErr != nil {
+		return nil, t.publishStalled(d, publish)
+	}
 	if err := t.publish(d, publish); err != nil {
 		return nil, err
 	}

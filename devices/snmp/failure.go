@@ -77,8 +77,8 @@ func (s *session) noAnswerError() error {
 	case s.conn != nil && s.conn.answers > 0 && s.conn.report != reportUnknownEngine:
 		e.Detail = "the device responds, but the request IDs do not match"
 	case s.answered > 0:
-		e.Detail = fmt.Sprintf("%s stopped answering after %d requests of this poll", s.target.String(), s.answered)
-		e.Remedy = "if the device is slow, raise the setting timeout"
+		e.Detail = fmt.Sprintf("%s answered %d requests of this poll, and then stopped answering", s.target.String(), s.answered)
+		e.Remedy = "if datagrams are lost on the way, raise the setting retries; if the device is slow, raise timeout"
 	case v3 && s.conn != nil && s.conn.total > 0:
 		e.Detail = s.target.String() + " answers the engine discovery and ignores the request"
 		e.Remedy = "check context_name and the user's access rights"

@@ -28,12 +28,13 @@ func (d *device) pollProcesses(ctx context.Context, publish devices.Publisher, k
 		return keep, nil
 	}
 	found := &lookup{values: map[string]reading{}, limit: maxRowsLimit}
-	errs, err := d.session.walkColumns(ctx, []oid{oidProcessName}, "", found)
-	if err != nil {
+	errs, readErr := d.session.walkColumns(ctx, []oid{oidProcessName}, "", found)
+	if err := d.tolerateStall(ctx, "processes", readErr); err != nil {
 		return nil, err
 	}
 	quality := model.QualityGood
-	incomplete := errs != nil || len(found.values) == 0 || len(found.values) >= found.limit
+	failed := readErr != nil || errs != nil
+	incomplete := failed || len(found.values) == 0 || len(found.values) >= found.limit
 	isBroken := func(r reading) bool { return r.form == broken }
 	if incomplete || slices.ContainsFunc(slices.Collect(maps.Values(found.values)), isBroken) {
 		quality = qualityFailed // an agent always lists at least itself, so an empty list is a failure too

@@ -34,6 +34,7 @@ type session struct {
 	now      func() time.Time
 	peer     atomic.Pointer[netip.Addr] // the agent's address; nil until its name has been looked up
 	measured bool                       // see measureLatency; only polls use it
+	inTables bool                       // the poll is reading tables; only polls use it
 	turn     chan struct{}              // holds a token while a request is under way; guards all fields below
 
 	client    *gosnmp.GoSNMP // v3: its own, which caches the engine; otherwise borrowed per request
@@ -95,6 +96,12 @@ func (s *session) request(ctx context.Context, kind gosnmp.PDUType, list []oid, 
 	}
 	couldBeSmaller := len(list) > 1 || kind == gosnmp.GetBulkRequest
 	shortTimeout := !s.waitInFull && left/3 > needed && couldBeSmaller
+	if pace != nil && s.inTables && !shortTimeout { // the poll outlives this timeout; see tolerateStall
+		defer pace.Pause()()
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, left)
+		defer cancel()
+	}
 
 	answer, err := s.send(ctx, func() (*gosnmp.SnmpPacket, error) {
 		if shortTimeout {
