@@ -11,7 +11,7 @@ import (
 )
 
 // A divisible alert says that the limits on several parts of a device are blind. Its record lists
-// the parts in "named", and not in "sources", because release 0.6.0 masks nothing: it ignores
+// the parts in "named", and not in "sources", because an outdated node masks nothing: it ignores
 // "divisible", and hides the whole alert from a user who may not see one of them.
 
 // VisibleParts returns those of the parts of a divisible alert that the reader may see. It does not
