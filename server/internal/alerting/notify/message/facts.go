@@ -170,7 +170,8 @@ func cardOf(n *Notification, a *Alert, event string, detailed bool) card {
 
 // String says who did what.
 func (c Change) String() string {
-	return c.By + " " + c.Action + " " + joined(" of ", strings.Join(c.Names, ", "), c.Path)
+	names := strings.Replace(strings.Join(c.Names, ", "), "key_sha256", "the job URL", 1)
+	return c.By + " " + c.Action + " " + joined(" of ", names, c.Path)
 }
 
 // simpleLimit matches a comparison with one number, and its unit if it has one.
