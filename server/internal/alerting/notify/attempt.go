@@ -139,6 +139,7 @@ func (q *queue) delivered(l *lane, sent *delivery, answer string, later map[stri
 		q.copyToRecipients(l, slices.Concat(undelivered, parts), later, now)
 		return
 	}
+	l.endedFailure = cmp.Or(sent.endsFailure, l.endedFailure)
 	if len(undelivered) > 0 {
 		late := sent.narrowed(func(id string) bool {
 			return slices.ContainsFunc(undelivered, func(d *delivery) bool { return d.AlertIDs[0] == id })

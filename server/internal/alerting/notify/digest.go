@@ -17,6 +17,8 @@ const backlogAge = time.Minute
 // each attempt and is not stored, so the deliveries in it keep their own expiry and fallback.
 func (l *lane) needsDigest(now time.Time) bool {
 	switch {
+	case l.hasOwnFailure():
+		return true
 	case l.channel.stateful || len(l.waiting) < 2 && !l.hasUndeliveredDue(now):
 		return false
 	case len(l.waiting) > 0 && l.waiting[0].Time.Before(l.limitEnd(l.channel.limit.ordinary())):
@@ -99,9 +101,11 @@ func threadsOf(deliveries []*delivery) []thread {
 			bySeries[series] = append(bySeries[series], mention{d, &d.Alerts[i]})
 		}
 	}
-	return slices.SortedFunc(maps.Values(bySeries), func(a, b thread) int {
-		return cmp.Or(cmp.Compare(a.rank(), b.rank()), compareAlerts(a.latest().alert, b.latest().alert))
-	})
+	return slices.SortedFunc(maps.Values(bySeries), compareThreads)
+}
+
+func compareThreads(a, b thread) int {
+	return cmp.Or(cmp.Compare(a.rank(), b.rank()), compareAlerts(a.latest().alert, b.latest().alert))
 }
 
 // transitions lists every mention with its event.
@@ -151,7 +155,14 @@ func (l *lane) digest(now time.Time) *delivery {
 			}
 		}
 	}
-	return l.merge(threadsOf(all), l.channel.merges)
+
+	threads := threadsOf(all)
+	own := l.endOwnFailure(threads, now)
+	d := l.merge(threads, l.channel.merges)
+	if slices.Contains(d.AlertIDs, own) {
+		d.endsFailure = own
+	}
+	return d
 }
 
 // merge makes one notification of as many threads as fit. With latestOnly it has each alert's

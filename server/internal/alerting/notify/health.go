@@ -99,7 +99,7 @@ func (s *Service) refreshChannelDetail(alerts []Alert) {
 	for i := range alerts {
 		a := &alerts[i]
 		what, _, partly := strings.Cut(a.Message, message.ReachesSome)
-		if !partly || !strings.HasSuffix(a.Definition, "/alerts/channel-failing") {
+		if !partly || !isChannelFailing(a) {
 			continue
 		}
 

@@ -48,6 +48,7 @@ type lane struct {
 
 	problem           string    // of the latest attempt
 	failingSince      time.Time // while it has a problem: when the first such attempt began, if that is known
+	endedFailure      string    // as endsFailure, of a digest that was delivered
 	delivered, failed int64
 	lastDelivered     time.Time
 	stored            string // its record, as last written

@@ -63,6 +63,8 @@ type delivery struct {
 	urgency model.Severity
 	blocks  string            // for an undelivered state: the key of the delivery that it was last sent ahead of
 	covers  map[string]string // of a digest: the order of the newest delivery in it, by alert
+
+	endsFailure string // of a digest: the ID of the channel's own failure, which it shows as ended
 }
 
 // order returns a key that sorts the deliveries of a lane by the time at which they were queued.
@@ -187,6 +189,7 @@ func (q *queue) add(d delivery, now time.Time) {
 		return
 	}
 
+	d.Alerts = l.withoutRepeatedEnd(&d)
 	d.Time = now.UTC()
 	d.Updated = now.UTC()
 	d.Outcome = outcomeQueued
