@@ -229,7 +229,7 @@ func (t *Tracker) incidentOf(entries []*Entry, channel string, s Situation) Mess
 	lead.Sent.addRecipients(channel)
 	lead.Sent.Chain = DeriveID(lead.Sent.Chain, channel)
 
-	shown := lead.Alert
+	shown := lead.shown()
 	shown.Severity = t.severityOf(lead).String()
 	shown.Announced = lead.Sent.Severities
 	if len(entries) > 1 {

@@ -158,7 +158,7 @@ func (e *Entry) reminderDue(s Situation) bool {
 // record notes that an event is being sent. It returns the alert as the event shows it, and the
 // channels that get it.
 func (e *Entry) record(event string, s Situation) (shown message.Alert, to []string) {
-	shown = e.Alert
+	shown = e.shown()
 	sent := &e.Sent
 	to = sent.Channels
 

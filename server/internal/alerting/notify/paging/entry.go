@@ -117,6 +117,8 @@ func inputOf(a *message.Alert) Input {
 type volatileState struct {
 	inputLost        time.Time
 	unknownSince     time.Time // inputLost, or the end of the planned restart that explains it
+	inputSeen        bool      // an observation has had it with its input
+	briefGap         bool      // its input is known to have been missing for less than Policy.UnknownAfter
 	causeEnded       time.Time // in AwaitingInput
 	repeatAfterCause bool      // a reminder is due when it is Shown again
 	holdEnds         time.Time // of a hold that a stale mirror no longer shows
@@ -141,6 +143,17 @@ func (e *Entry) held() bool { return e.Hold != "" }
 
 func (e *Entry) acknowledged() bool { return e.Alert.AcknowledgedBy != "" }
 func (e *Entry) unconfirmed() bool  { return !e.Doubted.IsZero() }
+
+// shown returns the alert as receivers see it. A brief gap in its input, such as one failed poll, is
+// not shown, because a further message would have to take that back.
+func (e *Entry) shown() message.Alert {
+	a := e.Alert
+	if a.Unknown && e.briefGap && e.Sent.Input == InputKnown {
+		a.Unknown = false
+		a.Reason = ""
+	}
+	return a
+}
 
 // skip finishes an alert that was never sent. The first reason stands.
 func (e *Entry) skip(why Reason) {

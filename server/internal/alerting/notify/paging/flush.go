@@ -130,6 +130,7 @@ func (t *Tracker) withEarlier(e *Entry) []*Entry {
 // reportAll adds all that is due about an entry to a round, and reports whether there was anything.
 func (t *Tracker) reportAll(r *round, e *Entry, s Situation) (sent bool) {
 	t.updateHiding(e, s.Now)
+	t.watchInput(e, s.Now)
 	s.Severity = t.severityOf(e)
 	for {
 		d := t.decide(e, s)

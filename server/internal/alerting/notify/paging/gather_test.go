@@ -428,9 +428,9 @@ func TestInputThatASummaryShowedAsUnknownIsReportedBack(t *testing.T) {
 	s.at("oven", "hot", "oven")
 	s.expect(time.Minute, "1 mail raised oven")
 	s.outage()
-	s.expect(100 * time.Second)
+	s.expect(50 * time.Second)
 	s.set("oven", unknown)
-	s.expect(30*time.Second, "21 mail digest oven:unknown,link:resolved")
+	s.expect(80*time.Second, "71 mail digest oven:unknown,link:resolved")
 	s.set("oven", known)
 	s.expect(time.Hour, "1 mail known oven")
 }
@@ -516,4 +516,28 @@ func TestAlertThatAlwaysEndsWithdrawnStillFlaps(t *testing.T) {
 	if len(got) != 5 || got[4] != "1 mail raised c2:flapping" {
 		t.Errorf("got %q", got)
 	}
+}
+
+func TestBriefGapInTheInputIsNotShown(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "channel=mail", "escalate=2m boss")
+	s.at("disk", "full", "host")
+	s.set("disk", unknown)
+	s.expect(6*time.Second, "1 mail raised disk")
+	s.set("disk", known)
+	s.expect(110 * time.Second)
+	s.set("disk", unknown)
+	s.expect(10*time.Second, "6 boss escalated disk")
+	s.set("disk", known)
+	s.expect(time.Hour)
+
+	s = newStory(t, "channel=mail")
+	s.at("lost", "full", "host", unknown)
+	s.expect(time.Hour, "1 mail raised lost", "61 mail unknown lost")
+
+	s = newStory(t, "channel=mail")
+	s.set("old", unknown) // nobody knows since when, so the first message says it
+	s.expect(time.Hour, "1 mail raised old")
+	s.set("old", known)
+	s.expect(time.Minute, "1 mail known old")
 }

@@ -97,7 +97,7 @@ func (e *Entry) recordHandover(s Situation) (shown message.Alert, to []string) {
 	to = e.successors(s)
 	e.Sent.addRecipients(to...)
 
-	shown = e.Alert
+	shown = e.shown()
 	shown.Severity = s.Severity.String()
 	shown.Announced = e.Sent.Severities
 	if shown.Unknown && e.Sent.Input == InputKnown {

@@ -111,7 +111,7 @@ func (t *Tracker) summaryFor(channel string, o *outage, notes []*note) Message {
 
 	for _, e := range t.entries {
 		if e.outstandingOn(channel) && !listed[e.Alert.Series()] && o.mentions(e) {
-			shown := e.Alert
+			shown := e.shown()
 			shown.Event = e.presentEvent()
 			t.flaps[e.Alert.Series()].mark(&shown)
 			m.Alerts = append(m.Alerts, shown)
@@ -216,7 +216,7 @@ func (e *Entry) presentEvent() string {
 		return message.EventWithdrawn
 	case e.acknowledged():
 		return message.EventAcknowledged
-	case e.Alert.Unknown:
+	case e.shown().Unknown:
 		return message.EventUnknown
 	}
 	return message.EventKnown

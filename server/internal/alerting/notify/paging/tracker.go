@@ -144,12 +144,17 @@ func (t *Tracker) watchInput(e *Entry, now time.Time) {
 	switch {
 	case !e.Alert.Unknown:
 		e.unknownSince = time.Time{}
+		e.inputSeen = true
 	case e.unknownSince.IsZero():
 		e.inputLost = now
 		e.unknownSince = now
 	case t.Restarting != nil && t.Restarting(&e.Alert, now.Sub(e.inputLost)):
 		e.unknownSince = now
 	}
+
+	// An old alert that was unknown when the route took it may have been so for long.
+	isDated := e.inputSeen || now.Sub(e.Alert.Since) < t.policy.UnknownAfter
+	e.briefGap = isDated && !e.unconfirmed() && now.Sub(e.unknownSince).Abs() < t.policy.UnknownAfter
 }
 
 // review puts an entry into its group if it has something to report, and drops it once it is over.
