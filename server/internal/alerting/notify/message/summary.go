@@ -259,8 +259,27 @@ func summaryTitle(n *Notification) string {
 		lead = cmp.Or(firstOf(inSection(n, summaryEnded), "ended"), firstOf(inSection(n, summaryRestarted), "restarted"))
 	}
 
-	return tagged(tag, joined("; ", firstOf(fresh, "new"), lead, firstOf(known, "still active"), firstOf(missed, "came and went")))
+	total := outageTitle(fresh, known)
+	if total != "" {
+		known = slices.DeleteFunc(known, (*Alert).isDeviceDown)
+	}
+	return tagged(tag, joined("; ", total, firstOf(fresh, "new"), lead, firstOf(known, "still active"), firstOf(missed, "came and went")))
 }
+
+// outageTitle counts the devices of one site that are down, if some are new and some were reported before.
+func outageTitle(fresh, known []*Alert) string {
+	if !slices.ContainsFunc(fresh, (*Alert).isDeviceDown) || !slices.ContainsFunc(known, (*Alert).isDeviceDown) {
+		return ""
+	}
+
+	down := slices.DeleteFunc(slices.Concat(fresh, known), func(a *Alert) bool { return !a.isDeviceDown() })
+	if slices.ContainsFunc(down, func(a *Alert) bool { return a.Site != down[0].Site }) {
+		return ""
+	}
+	return fmt.Sprintf("%d devices at %s are down", len(down), Clip(down[0].Site, 60))
+}
+
+func (a *Alert) isDeviceDown() bool { return a.builtinName() == "device-down" }
 
 func inSection(n *Notification, wanted int) []*Alert {
 	return slices.DeleteFunc(reportableAlerts(n), func(a *Alert) bool { return summarySection(a) != wanted })
@@ -338,6 +357,8 @@ func flappingOf(a *Alert) string {
 	switch {
 	case a.Settled:
 		return fmt.Sprintf("it has stopped, after %d occurrences or more", a.Occurrences)
+	case !a.Flapping && !a.FlappingSince.IsZero():
+		return "this is the second time since " + formatTime(a.FlappingSince) + "; if it goes on, a message follows when it has settled"
 	case !a.Flapping:
 		return ""
 	case a.Occurrences == 0:

@@ -132,3 +132,30 @@ func TestManyRestartsAreOneLine(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+func TestTitleCountsAllDevicesThatAreDown(t *testing.T) {
+	t.Parallel()
+	var alerts []Alert
+	for i := range 10 {
+		name := fmt.Sprint("s", i)
+		event := []string{EventRaised, EventKnown}[i/5]
+		alerts = append(alerts, listed(name, event, "error", name+" is down", func(a *Alert) { a.Definition = "/alerts/device-down" }))
+	}
+	if title := summaryOf(nil, alerts...).Title; title != "[ERROR] 10 devices at Berlin are down; new: Berlin: s0 is down (+4)" {
+		t.Error(title)
+	}
+
+	alerts[9].Site = "Ulm"
+	if title := summaryOf(nil, alerts...).Title; strings.Contains(title, "devices at") {
+		t.Error(title)
+	}
+}
+
+func TestSecondOccurrenceSaysWhatFollows(t *testing.T) {
+	t.Parallel()
+	a := listed("shop", "", "error", "shop is down", func(a *Alert) { a.FlappingSince = outageBegan })
+	n := Wording{}.RenderOrDefault(&Notification{Event: EventRaised, Severity: "error", Alerts: []Alert{a}})
+	if strings.Contains(n.Title, "FLAPPING") || !strings.Contains(n.Text, "the second time since 2026-01-05 03:00:00 UTC") {
+		t.Errorf("got %s\n%s", n.Title, n.Text)
+	}
+}

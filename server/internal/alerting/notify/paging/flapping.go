@@ -113,6 +113,7 @@ func (e *Entry) continueEscalation(first time.Time, steps int, s Situation) {
 func (t *Tracker) removeFromOutage(f *flap) {
 	if n := t.notes[f.Key]; n != nil {
 		f.Channels = n.Channels
+		f.continueSecond(n)
 		t.dropNote(n)
 	}
 	for _, o := range t.outages {
@@ -261,13 +262,22 @@ func (t *Tracker) settleFlap(f *flap, now time.Time) {
 		return
 	}
 
-	o := cmp.Or(t.outages[settledID], &outage{ID: settledID})
-	if len(e.Covers) > 0 {
+	var o *outage
+	switch due := now.Add(settledWait); {
+	case len(e.Covers) == 0:
+		o = t.pseudoOutage(settledID, due)
+
+	// An outage would draw in the other devices of its site.
+	case t.isAlone(e):
+		o = t.pseudoOutage(settledID+" "+e.Site.String(), due)
+	default:
 		o = t.outageFor(e, now)
-		o.noteReturn(e, message.Return{Since: f.Since, Ended: f.Changed, Drops: f.Drops, Uncounted: f.Uncounted || f.Muted, Down: e.Alert.Active})
+		t.gatherUntil(o, due)
 	}
-	t.outages[o.ID] = o
-	t.gatherUntil(o, now.Add(settledWait))
+	if len(e.Covers) > 0 {
+		o.noteReturn(e, message.Return{Since: f.Since, Ended: f.Changed, Drops: f.Drops, Uncounted: f.Uncounted || f.Muted, Down: e.Alert.Active})
+		t.markOutageDirty(o)
+	}
 
 	n := &note{Outage: o.ID, Alert: e.Alert, Channels: f.Channels, Heard: f.Severity, Chain: DeriveID(e.Sent.Chain, "settled")}
 	n.Withheld = f.Acknowledged && e.live()

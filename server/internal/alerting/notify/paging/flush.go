@@ -109,7 +109,9 @@ func (t *Tracker) flushGroup(g *group, s Situation) []Message {
 
 	var out []Message
 	for _, r := range rounds {
-		out = append(out, r.sorted()...)
+		for _, m := range r.sorted() {
+			out = append(out, t.withEarlierFailures(m))
+		}
 	}
 	return out
 }

@@ -8,6 +8,9 @@ import (
 	"banyan/server/internal/alerting/notify/message"
 )
 
+// reasonRestarted explains the end of a device's outage.
+const reasonRestarted = "it has restarted"
+
 // gathered is what a tracker holds back from people for a while, so that an outage results in one
 // message. Programs are sent every transition.
 type gathered struct {
@@ -76,7 +79,7 @@ func (t *Tracker) gather(e *Entry, event string, shown *message.Alert, to []stri
 		t.noteRecovery(e, s.Now)
 	}
 	if event == message.EventResolved && e.isDeviceCause() && t.hasRestarted(e) {
-		shown.Reason = "it has restarted"
+		shown.Reason = reasonRestarted
 	}
 	t.noteFlapping(e)
 	to = include(to, t.noteEnd(e, event)...)
@@ -86,6 +89,9 @@ func (t *Tracker) gather(e *Entry, event string, shown *message.Alert, to []stri
 	f := t.flaps[e.Alert.Series()]
 	var newcomers []string // have come on call since it was reported as flapping
 	f.mark(shown)
+	if fresh && len(people) > 0 {
+		t.markSecond(e, shown, s.Now)
+	}
 	if f.flapping() {
 		newcomers = slices.DeleteFunc(slices.Clone(people), func(channel string) bool { return !isNewUser(channel, f.Channels) })
 		f.Channels = include(f.Channels, people...)
@@ -110,6 +116,10 @@ func (t *Tracker) gather(e *Entry, event string, shown *message.Alert, to []stri
 	o := t.gatheringFor(e, event, fresh, s)
 	if o == nil && fresh && t.explainsRecovery(e, people) {
 		e.Sent.Folded = true
+		if n := t.notes[t.returned[e.Alert.Path].Alert.Series()]; n != nil && !n.Alert.Active {
+			n.Alert.Reason = reasonRestarted
+			t.putNote(n)
+		}
 		return programs
 	}
 	if o == nil {
@@ -162,13 +172,16 @@ func (t *Tracker) gatheringFor(e *Entry, event string, fresh bool, s Situation) 
 	// It must not overtake what was gathered about the same alert.
 	case n != nil:
 		o := t.outages[n.Outage]
-		if o.ID != settledID && (isRecovery(e, event) || len(e.Covers) > 0) {
+		if len(o.Covers) > 0 && (isRecovery(e, event) || len(e.Covers) > 0) {
 			t.prolong(o, s.Now)
 		}
 		return o
 
 	case !t.gathers(), event == message.EventAcknowledged:
 		return nil
+
+	case event == message.EventResolved && t.holdsEnd(e, s.Now):
+		return t.holdEnd(e, s.Now)
 	}
 
 	o := t.outageOf(e)
@@ -343,7 +356,7 @@ func (t *Tracker) noteUnsentEnd(e *Entry) {
 
 // Gathering describes the messages about an alert that are held back from people.
 type Gathering struct {
-	Reason   Reason // ReasonGathered or ReasonFlapping
+	Reason   Reason // ReasonGathered, ReasonRecurring or ReasonFlapping
 	Channels []string
 	Due      time.Time // the earliest time of their message
 }
@@ -354,7 +367,11 @@ func (t *Tracker) Gathering(key string) (Gathering, bool) {
 		return Gathering{ReasonFlapping, f.Channels, f.Changed.Add(f.steadyAfter())}, true
 	}
 	if n := t.notes[key]; n != nil {
-		return Gathering{ReasonGathered, n.Channels, t.outages[n.Outage].Due}, true
+		why := ReasonGathered
+		if holdsSecondEnds(n.Outage) {
+			why = ReasonRecurring
+		}
+		return Gathering{why, n.Channels, t.outages[n.Outage].Due}, true
 	}
 	return Gathering{}, false
 }

@@ -245,7 +245,7 @@ func TestSummaryOfDevicesLeavesOutUnrelatedAlerts(t *testing.T) {
 		s.deviceDown(id, "shop")
 		s.expect(20*time.Second, "1 mail raised "+id)
 		s.end(id)
-		if got := s.run(3 * time.Minute); len(got) != 1 || !strings.HasSuffix(got[0], "mail resolved "+id) {
+		if got := s.run(5 * time.Minute); len(got) != 1 || !strings.HasSuffix(got[0], "mail resolved "+id) {
 			t.Errorf("the %s recovery is %q", id, got)
 		}
 	}
@@ -349,7 +349,7 @@ func TestValueAroundAThresholdFlaps(t *testing.T) {
 		s.end(fmt.Sprint("o", i))
 		got = append(got, s.run(12*time.Second)...)
 	}
-	if want := "[1 mail raised o0 1 mail resolved o0 1 mail raised o1 1 mail resolved o1 1 mail raised o2:flapping]"; fmt.Sprint(got) != want {
+	if want := "[1 mail raised o0 1 mail resolved o0 1 mail raised o1]"; fmt.Sprint(got) != want {
 		t.Errorf("got %q", got)
 	}
 
@@ -516,6 +516,33 @@ func TestAlertThatAlwaysEndsWithdrawnStillFlaps(t *testing.T) {
 	if len(got) != 5 || got[4] != "1 mail raised c2:flapping" {
 		t.Errorf("got %q", got)
 	}
+}
+
+func TestLastMessageOfAnOutageHasAllItsDevices(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "channel=hook,mail")
+	s.deviceDown("a", "a")
+	s.expect(9*time.Second, "1 hook raised a", "1 mail raised a")
+	s.deviceDown("b", "b")
+	s.deviceDown("c", "c")
+	s.expect(time.Hour, "1 hook raised b,c", "1 mail digest b:raised,c:raised,a:known")
+}
+
+func TestRecoveryDoesNotJoinAnUnrelatedOutage(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "channel=mail")
+	s.deviceDown("old", "old")
+	s.run(6 * time.Minute)
+	for _, id := range []string{"a", "b", "c"} {
+		s.deviceDown(id, id)
+	}
+	s.run(5 * time.Minute)
+	s.end("a")
+	s.expect(5*time.Minute, "121 mail digest b:known,c:known,a:resolved")
+	s.end("old")
+	s.expect(time.Minute, "1 mail resolved old")
+	s.end("b")
+	s.expect(5*time.Minute, "121 mail digest c:known,b:resolved")
 }
 
 func TestBriefGapInTheInputIsNotShown(t *testing.T) {

@@ -1,7 +1,6 @@
 package paging
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -57,9 +56,7 @@ func (t *Tracker) announceLasting(f *flap, e *Entry, now time.Time) {
 	if len(people) == 0 {
 		return
 	}
-	o := cmp.Or(t.outages[settledID], &outage{ID: settledID})
-	t.outages[o.ID] = o
-	t.gatherUntil(o, now)
+	o := t.pseudoOutage(settledID, now)
 
 	n := &note{Outage: o.ID, Alert: e.Alert, Channels: oncePerUser(people), Withheld: renews, Chain: DeriveID(e.Sent.Chain, "lasting")}
 	n.Alert.Event = message.EventRaised

@@ -63,9 +63,15 @@ func (o *outage) ofDevicesAt(site model.Path) bool {
 }
 
 // includes reports whether an alert is in the outage's scope. The devices behind a dead one are not
-// all known, so an outage of devices includes every device outage and restart at their site.
+// all known, so an outage of devices includes every restart at their site, and the devices that move with them.
 func (o *outage) includes(e *Entry) bool {
-	return o.ofDevicesAt(e.Site) && (e.isDeviceCause() || e.isRestart()) || o.covers(e)
+	return o.ofDevicesAt(e.Site) && (e.isRestart() || e.isDeviceCause() && o.coincides(e)) || o.covers(e)
+}
+
+// coincides reports whether a device failed when the outage began, or fails or returns while its devices do.
+func (o *outage) coincides(e *Entry) bool {
+	movesWithThem := o.gathering() && (e.Alert.Active || len(o.Back) > 0)
+	return movesWithThem || e.hiddenBy != "" || e.Alert.Since.Sub(o.Since).Abs() <= sameCauseWithin
 }
 
 // covers reports whether an alert is about one of the root causes, or about something behind them.
@@ -176,6 +182,7 @@ func (t *Tracker) noteRecovery(e *Entry, now time.Time) {
 	f := t.flaps[e.Alert.Series()]
 	if f != nil {
 		f.Changed = now
+		f.stored = f.stored || slices.ContainsFunc(e.Sent.Channels, t.reachesPeople) // its entry is about to go
 		t.markFlapDirty(f)
 	}
 
@@ -184,8 +191,8 @@ func (t *Tracker) noteRecovery(e *Entry, now time.Time) {
 	}
 
 	switch {
-	case f.flapping(), len(e.Covers) == 0:
-	case e.isLinkCause(), e.Alert.Affected > 0, f.recurring(), t.outageOf(e) != nil, t.failedTogether(e):
+	case f.flapping(), len(e.Covers) == 0, t.holdsEnd(e, now):
+	case e.isLinkCause(), e.Alert.Affected > 0, t.outageOf(e) != nil, t.failedTogether(e):
 		o := t.outageFor(e, now)
 		o.noteReturn(e, message.Return{Since: cmp.Or(e.Began, e.Alert.Start()), Ended: e.Alert.End()})
 		t.prolong(o, now)
@@ -221,14 +228,28 @@ func (o *outage) noteReturn(cause *Entry, r message.Return) {
 
 // failedTogether reports whether a device is one of many at its site that failed at about one time.
 func (t *Tracker) failedTogether(e *Entry) bool {
-	count := 0
+	devices := map[string]bool{}
 	for _, other := range t.entries {
 		sibling := other.Told() && other.isDeviceCause() && other.Site == e.Site
 		if sibling && other.Alert.Since.Sub(e.Alert.Since).Abs() <= sameCauseWithin {
-			count++
+			devices[other.Alert.Path] = true
+		}
+		if len(devices) >= massOutage {
+			return true
 		}
 	}
-	return count >= massOutage
+	return false
+}
+
+// isAlone reports whether an alert is neither the root cause of others nor part of an outage that is going on.
+func (t *Tracker) isAlone(e *Entry) bool {
+	switch o := t.outageOf(e); {
+	case e.isLinkCause(), e.Alert.Affected > 0:
+		return false
+	case o != nil && o.gathering(), t.linkOutageOf(e.Alert.Definition).cause != nil:
+		return false
+	}
+	return !e.isDeviceCause() || !t.failedTogether(e)
 }
 
 // occurrence is the failure or the recovery of a device.

@@ -33,6 +33,7 @@ const (
 	ReasonGathered      Reason = "gathered"
 	ReasonCombined      Reason = "combined"
 	ReasonFlapping      Reason = "flapping"
+	ReasonRecurring     Reason = "recurring"
 	ReasonRootCause     Reason = "root-cause"
 	ReasonAwaitingInput Reason = "awaiting-input"
 	ReasonOffDuty       Reason = "off-duty"
@@ -68,7 +69,8 @@ var reasonTexts = map[Reason]string{
 	ReasonDisabled:      "the route is disabled",
 	ReasonGathered:      "it will be in the summary of an outage",
 	ReasonCombined:      "it is part of an outage, and has no incident of its own in PagerDuty",
-	ReasonFlapping:      "it is flapping; people were told so with an earlier occurrence or this one, and will hear how it has settled",
+	ReasonFlapping:      "it is flapping; people were told of an earlier occurrence or this one, and will hear how it has settled",
+	ReasonRecurring:     "it has occurred twice, so people are sent its end only if it does not return soon",
 	ReasonRootCause:     "the route reports its root cause instead",
 	ReasonAwaitingInput: "its root cause has just ended, and it has had no input since",
 	ReasonOffDuty:       "the route is off duty",

@@ -149,7 +149,9 @@ func (t *Tracker) Restore(record []byte) error {
 	}
 
 	if s.Dropped.IsZero() {
-		t.put(s.entry())
+		e := s.entry()
+		t.put(e)
+		t.recountRaise(e)
 	} else {
 		t.remember(s.Alert.ID, closedAlert{key: s.Alert.Key, serial: s.Serial, at: s.Dropped, ended: !s.Alert.Active, chain: s.Chain})
 	}

@@ -19,12 +19,20 @@ type storedGathered struct {
 
 func (t *Tracker) markOutageDirty(o *outage) { t.changed["outage "+o.ID] = true }
 
-// markFlapDirty queues a flap for storing. It stores nothing for a single occurrence, which most
-// alerts are.
+// markFlapDirty queues a flap for storing. It stores nothing for a first occurrence that is still
+// active, which recountRaise finds again.
 func (t *Tracker) markFlapDirty(f *flap) {
 	f.stored = f.stored || f.recurring()
 	if f.stored {
 		t.changed["flap "+f.Key] = true
+	}
+}
+
+// recountRaise counts the occurrence of a restored entry, unless a record of its flap has it.
+func (t *Tracker) recountRaise(e *Entry) {
+	counts := e.Told() && e.live() && !e.Alert.Drill()
+	if key := e.Alert.Series(); counts && t.flaps[key] == nil {
+		t.flaps[key] = &flap{Key: key, Raises: []time.Time{e.Sent.First}, Changed: e.Sent.First, Steps: e.Sent.Steps}
 	}
 }
 

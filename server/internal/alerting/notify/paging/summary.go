@@ -15,7 +15,7 @@ func (t *Tracker) summaries(now time.Time) (out []Message) {
 	maps.DeleteFunc(t.returned, func(_ string, back occurrence) bool { return now.Sub(back.at).Abs() > startupPeriod })
 	for _, id := range slices.Sorted(maps.Keys(t.outages)) {
 		o := t.outages[id]
-		o.Due = UnlessAhead(o.Due, now.Add(max(t.policy.Gather, settledWait)))
+		o.Due = UnlessAhead(o.Due, now.Add(t.longestWait(o)))
 		o.Starting = UnlessAhead(o.Starting, now.Add(startupPeriod))
 		o.Expires = UnlessAhead(o.Expires, now.Add(aftermath))
 
@@ -111,10 +111,7 @@ func (t *Tracker) summaryFor(channel string, o *outage, notes []*note) Message {
 
 	for _, e := range t.entries {
 		if e.outstandingOn(channel) && !listed[e.Alert.Series()] && o.mentions(e) {
-			shown := e.shown()
-			shown.Event = e.presentEvent()
-			t.flaps[e.Alert.Series()].mark(&shown)
-			m.Alerts = append(m.Alerts, shown)
+			m.Alerts = append(m.Alerts, t.stillActive(e))
 		}
 	}
 	slices.SortFunc(m.Alerts, func(a, b message.Alert) int { return message.CompareInSummary(&a, &b) })
@@ -126,6 +123,50 @@ func (t *Tracker) summaryFor(channel string, o *outage, notes []*note) Message {
 			m.Alerts[i].Event = ""
 		}
 	}
+	return m
+}
+
+// stillActive is an alert that people know of, as a summary shows it.
+func (t *Tracker) stillActive(e *Entry) message.Alert {
+	shown := e.shown()
+	shown.Event = e.presentEvent()
+	t.flaps[e.Alert.Series()].mark(&shown)
+	return shown
+}
+
+// withEarlierFailures makes a summary of a message to people about devices that have failed, if they make
+// an outage together with those just before. Its title then counts them all. No further summary may follow.
+func (t *Tracker) withEarlierFailures(m Message) Message {
+	first := t.entries[m.Alerts[0].ID]
+	if m.Event != message.EventRaised || first == nil || !t.reachesPeople(m.Channel) {
+		return m
+	}
+
+	listed := map[string]bool{}
+	for i := range m.Alerts {
+		listed[m.Alerts[i].ID] = true
+	}
+	var earlier []message.Alert
+	fresh := 0
+	for _, f := range t.failures[first.Site] {
+		switch {
+		case listed[f.Alert.ID]:
+			fresh++
+		case f.outstandingOn(m.Channel) && t.notes[f.Alert.Series()] == nil:
+			earlier = append(earlier, t.stillActive(f.Entry))
+		}
+	}
+	if fresh < massOutage-1 || len(earlier) == 0 {
+		return m
+	}
+
+	for i := range m.Alerts {
+		m.Alerts[i].Event = m.Event
+	}
+	t.noteUnknownShown(earlier)
+	m.Event = message.EventDigest
+	m.Summary = &message.Summary{}
+	m.Alerts = append(m.Alerts, earlier...)
 	return m
 }
 
