@@ -260,7 +260,7 @@ suites:
       - server/internal/alerting/alerts/blind
     parallel: 3
     tests:
-      - topologies TestHeavy.*Blind.*
+      - topologies TestHeavy.*Blind.*|TestHeavyQuietWeekOfHostsAndWebsites
 
   # Package topologies has many kinds of tests, most of them about alerts and checks.
   - name: alerts
