@@ -75,6 +75,7 @@ func TestTableOfShippedChecks(t *testing.T) {
 		table += fmt.Sprintf("| `%s` | %s | %s | %s | %s | %s | %s |\n", c.Name, threshold(&c, c.Warning), threshold(&c, c.Critical), hysteresis, delay, c.Description, strings.Join(from[c.Name], ", "))
 		delete(from, c.Name)
 	}
+	delete(from, "unreadable") // each driver has its own, which the page describes below the table
 	if len(from) > 0 {
 		t.Errorf("these checks have no standard name: %v", from)
 	}
