@@ -190,7 +190,7 @@ func TestDeviceThatIsDownStaysAcknowledged(t *testing.T) {
 
 		n.move("berlin", "/devices/sim", "/devices/core", false)
 		time.Sleep(5 * time.Minute)
-		n.same("the open alerts", n.openAlerts("berlin", "/devices/core"), before)
+		n.same("the open alerts", n.openAlerts("berlin", "/devices/core"), strings.Replace(before, "sim is down", "core is down", 1))
 		n.same("the parent", n.get("berlin", "/devices/child:parent"), "/devices/core")
 	})
 }
