@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -35,38 +36,47 @@ func (e *SheetError) Error() string { return fmt.Sprintf("line %d: %s", e.Line, 
 
 const (
 	maxSheetCells = 2 << 20 // bounds memory, as a cell can be a single byte of input
-	sampledCells  = 4096    // cells examined to detect the separator and the header
 	maxTitleRows  = 20
+	// The separator is chosen from so much of the start of a text.
+	sampledLines, sampledBytes = 200, 256 << 10
 )
 
-// ParseSheet reads CSV separated by commas, semicolons, tabs or bars, with any line ends. It skips a
-// byte order mark, Excel's sep= line, titles above the header, repeated headers and empty rows, and
-// trims spaces outside quotes. wanted are columns that the header is expected to have; they help to
-// find it. A text without rows gives a sheet without a header.
-func ParseSheet(text string, wanted []string) (*Sheet, error) {
-	text = strings.TrimPrefix(text, "\uFEFF")
-	separators := ",;\t|"
-	first := text[:max(strings.IndexAny(text, "\r\n"), 0)]
-	if named, is := strings.CutPrefix(strings.Trim(first, `"`), "sep="); is && len(named) == 1 {
-		separators, text = named, text[len(first):]
-	}
-	// Choose the separator under which the first cells look most like a table.
-	s, best, header := &Sheet{}, 0, 0
-	for i := range len(separators) {
-		sample, _, _ := splitRecords(text, separators[i], sampledCells) // an error is reported below
-		at, score := findHeader(sample, wanted)
-		if i == 0 || score > best {
-			s.Separator = separators[i]
-			best = score
-			header = at
-		}
-	}
-	records, truncated, err := splitRecords(text, s.Separator, maxSheetCells)
-	if err != nil || len(records) == 0 {
+var separatorLine = regexp.MustCompile(`^"?sep=([\t !#-~])"?$`)
+
+// SplitSheet reads CSV separated by commas, semicolons, tabs or bars, with any line ends, into Rows. It
+// skips a byte order mark, Excel's sep= line and empty rows, and trims spaces outside quotes. wanted are
+// columns that some row is expected to name; they help to find the separator.
+func SplitSheet(text string, wanted []string) (s *Sheet, err error) {
+	s = &Sheet{}
+	text = lineEnds.Replace(strings.TrimPrefix(text, "\uFEFF"))
+	first, _, _ := strings.Cut(text, "\n")
+	if named := separatorLine.FindStringSubmatch(first); named != nil {
+		s.Separator, text = named[1][0], text[len(first):]
+	} else if s.Separator, err = chooseSeparator(firstLines(text), wanted); err != nil {
 		return s, err
 	}
+	s.Rows, s.Truncated, err = splitRecords(text, s.Separator, maxSheetCells)
+	return s, err
+}
+
+func firstLines(text string) string {
+	text = text[:min(len(text), sampledBytes)]
+	if lines := strings.SplitAfterN(text, "\n", sampledLines+1); len(lines) > sampledLines {
+		return strings.TrimSuffix(text, lines[sampledLines])
+	}
+	return text
+}
+
+// ParseSheet is SplitSheet for a table with a header. It also skips titles above the header, and repeated
+// headers. A text without rows gives a sheet without a header.
+func ParseSheet(text string, wanted []string) (*Sheet, error) {
+	s, err := SplitSheet(text, wanted)
+	records := s.Rows
+	if err != nil || len(records) == 0 {
+		return &Sheet{Separator: s.Separator}, err
+	}
+	header := findHeader(records, wanted)
 	s.Header = records[header][:filledWidth(records[header])]
-	s.Truncated = truncated
 	s.Rows = slices.DeleteFunc(records[header+1:], func(row []Cell) bool {
 		return len(s.Header) > 1 && slices.EqualFunc(row[:filledWidth(row)], s.Header, func(a, b Cell) bool { return a.Text == b.Text })
 	})
@@ -115,39 +125,29 @@ func filledWidth(row []Cell) int {
 	return n
 }
 
-// findHeader returns the index of the header row, and a score for how much the records look like a
-// table. Having the wanted columns counts most, then having several columns, then rows that fit.
-func findHeader(records [][]Cell, wanted []string) (at, score int) {
-	if len(records) == 0 {
-		return 0, 0
-	}
+// findHeader returns the index of the header among some records: the first that is no title, unless only
+// another has the wanted columns.
+func findHeader(records [][]Cell, wanted []string) (at int) {
 	top := records[:min(len(records), maxTitleRows+1)]
 	for at < len(top)-1 && isTitle(top[at], top[at+1:]) {
 		at++
 	}
-	has := func(row []Cell) bool {
-		return len(wanted) > 0 && !slices.ContainsFunc(wanted, func(name string) bool { return findColumns(row, name) == nil })
+	switch named := findRowWith(top, wanted); {
+	case findRowWith(top[at:at+1], wanted) == 0:
+		return at
+	case named >= 0:
+		return named
+	case !slices.ContainsFunc(top[at], func(c Cell) bool { return strings.ContainsFunc(c.Text, unicode.IsLetter) }):
+		return 0 // a row without letters is data, so the first row was the header
 	}
-	switch i := slices.IndexFunc(top, has); {
-	case has(top[at]):
-		score = 4 * sampledCells
-	case i >= 0:
-		at, score = i, 4*sampledCells
-	case at > 0 && !slices.ContainsFunc(top[at], func(c Cell) bool { return strings.ContainsFunc(c.Text, unicode.IsLetter) }):
-		at = 0 // a row without letters is data, so the first row was the header
-	}
-	width := filledWidth(records[at])
-	if width < 2 {
-		return at, score
-	}
-	score += sampledCells
-	for _, row := range records[at:min(len(records), at+50)] {
-		score--
-		if len(row) >= width && filledWidth(row) <= width {
-			score += 2
-		}
-	}
-	return at, score
+	return at
+}
+
+// findRowWith returns the index of the first record that names all of some columns, or -1.
+func findRowWith(records [][]Cell, columns []string) int {
+	return slices.IndexFunc(records, func(row []Cell) bool {
+		return len(columns) > 0 && !slices.ContainsFunc(columns, func(name string) bool { return findColumns(row, name) == nil })
+	})
 }
 
 // isTitle reports whether a row is a heading, a comment or a note above a wider table.

@@ -1,75 +1,83 @@
 package model
 
 import (
+	"encoding/csv"
+	"errors"
+	"io"
+	"regexp"
 	"strings"
 	"unicode"
 )
 
-// splitter reads RFC 4180 records. encoding/csv is unsuitable: it accepts a quote within a field
-// (19" rack) only in a mode where an unclosed quote swallows the rest of the file, and it accepts
-// neither spaces after a closing quote nor carriage returns as line ends.
-type splitter struct {
-	text      string
-	separator byte
-	pos       int
-	line      int // from 1
-	lineStart int
-}
+// lineEnds converts all line ends to \n. Python's csv module writes \r\r\n on Windows by mistake.
+var lineEnds = strings.NewReplacer("\r\r\n", "\n", "\r\n", "\n", "\r", "\n")
 
-// splitRecords returns the records that are not empty, until they have more than limit cells.
+// splitRecords returns the records that are not empty, until they have more than limit cells. The lines
+// of text end with \n.
 func splitRecords(text string, separator byte, limit int) (records [][]Cell, truncated bool, err error) {
-	s := splitter{text: text, separator: separator, line: 1}
-	var row []Cell
-	for record := 1; s.pos < len(text); record++ {
-		row = row[:0]
-		for more := true; more; {
-			if len(row) >= limit {
-				return records, true, nil
-			}
-			cell := Cell{Line: s.line, Column: s.pos - s.lineStart + 1, Record: record}
-			if cell.Text, err = s.field(); err != nil {
+	r := newCSVReader(text, separator)
+	at := cursor{text: text, line: 1}
+	folded := 0 // line ends within cells, which begin no record
+	for {
+		start := r.InputOffset()
+		fields, err := r.Read()
+		var row []Cell
+		var malformed *csv.ParseError
+		switch {
+		case err == io.EOF:
+			return records, false, nil
+		case len(fields) > limit:
+			return records, true, nil
+		case errors.As(err, &malformed):
+			if row, err = readLeniently(text[start:r.InputOffset()], separator, malformed); err != nil {
 				return records, false, err
 			}
-			row = append(row, cell)
-			if more = s.pos < len(text) && text[s.pos] == separator; more {
-				s.pos++
-			}
+		default:
+			row = at.cells(r, fields)
 		}
-		s.lineEnd()
+
+		record := row[0].Line - folded
+		for i := range row {
+			row[i].Record = record
+			folded += strings.Count(row[i].Text, "\n")
+		}
 		if filledWidth(row) > 0 {
-			records = append(records, append([]Cell(nil), row...))
-			limit = limit - len(row)
+			records = append(records, row)
+			limit -= len(row)
 		}
 	}
-	return records, false, nil
 }
 
-// lineEnd consumes \n, \r\n or \r, and reports whether there was one.
-func (s *splitter) lineEnd() bool {
-	switch rest := s.text[s.pos:]; {
-	case strings.HasPrefix(rest, "\r\n"):
-		s.pos += 2
-	case strings.HasPrefix(rest, "\r\r\n"): // what Python's csv module writes on Windows by mistake
-		s.pos += 3
-	case rest != "" && (rest[0] == '\r' || rest[0] == '\n'):
-		s.pos++
-	default:
-		return false
+func newCSVReader(text string, separator byte) *csv.Reader {
+	r := csv.NewReader(strings.NewReader(text))
+	r.Comma = rune(separator)
+	r.FieldsPerRecord = -1
+	r.ReuseRecord = true
+	r.TrimLeadingSpace = separator != '\t' // it would drop empty cells
+	return r
+}
+
+// cursor finds the start of a line. It only moves forward.
+type cursor struct {
+	text        string
+	line, start int
+}
+
+// cells returns the fields that a reader has just read, without the padding of those that have no quotes.
+func (c *cursor) cells(r *csv.Reader, fields []string) []Cell {
+	row := make([]Cell, len(fields))
+	for i, field := range fields {
+		line, column := r.FieldPos(i)
+		for ; c.line < line; c.line++ {
+			c.start += strings.IndexByte(c.text[c.start:], '\n') + 1
+		}
+		if !strings.HasPrefix(c.text[min(c.start+column-1, len(c.text)):], `"`) {
+			field = strings.TrimFunc(field, isPadding)
+		}
+		row[i] = Cell{Text: field, Line: line, Column: column}
 	}
-	s.line, s.lineStart = s.line+1, s.pos
-	return true
+	return row
 }
-
-// unquoted consumes an unquoted field, up to the next separator or line end, and trims spaces.
-func (s *splitter) unquoted() string {
-	start := s.pos
-	for s.pos < len(s.text) && !s.endsField(s.text[s.pos]) {
-		s.pos++
-	}
-	return strings.TrimFunc(s.text[start:s.pos], isPadding)
-}
-
-func (s *splitter) endsField(c byte) bool { return c == s.separator || c == '\n' || c == '\r' }
 
 // isPadding reports whether r is white space, NUL, a zero-width space or a byte order mark.
 func isPadding(r rune) bool {
@@ -77,34 +85,26 @@ func isPadding(r rune) bool {
 	return unicode.IsSpace(r) || invisible
 }
 
-// field consumes one field, which may be quoted.
-func (s *splitter) field() (string, error) {
-	for s.pos < len(s.text) && s.text[s.pos] == ' ' {
-		s.pos++
+var spaceAroundQuote = regexp.MustCompile(`"[ \x{a0}]+([,;|\t\n]|$)|(\t) +"`)
+
+// readLeniently reads a record that has a quote within a cell, like 19" rack, or spaces beside its
+// quotes. It gets that record alone, since lazy quotes would let an unclosed one swallow the file.
+func readLeniently(record string, separator byte, malformed *csv.ParseError) ([]Cell, error) {
+	record = spaceAroundQuote.ReplaceAllString(strings.Trim(record, "\n"), `$2"$1`) + "\n"
+	before, strictErr := newCSVReader(record, separator).Read()
+	r := newCSVReader(record, separator)
+	r.LazyQuotes = true
+	fields, _ := r.Read() // it takes any record
+	row := (&cursor{text: record, line: 1}).cells(r, fields)
+	for i := range row {
+		row[i].Line += malformed.StartLine - 1
 	}
-	if s.pos == len(s.text) || s.text[s.pos] != '"' {
-		return s.unquoted(), nil
+
+	bad := len(row) - 1
+	if errors.Is(strictErr, csv.ErrQuote) {
+		bad = min(len(before), bad)
+	} else if !strings.HasSuffix(fields[bad], "\n") {
+		return row, nil
 	}
-	problem := &SheetError{Line: s.line, Column: s.pos - s.lineStart + 1, Detail: "the quote that opens this cell is not closed"}
-	var text strings.Builder
-	for s.pos++; s.pos < len(s.text); {
-		switch {
-		case s.lineEnd():
-			text.WriteByte('\n')
-		case strings.HasPrefix(s.text[s.pos:], `""`):
-			text.WriteByte('"')
-			s.pos += 2
-		case s.text[s.pos] == '"':
-			s.pos++
-			if s.unquoted() != "" {
-				problem.Detail = "text follows the closing quote of this cell"
-				return "", problem
-			}
-			return text.String(), nil
-		default:
-			text.WriteByte(s.text[s.pos])
-			s.pos++
-		}
-	}
-	return "", problem
+	return nil, &SheetError{Line: row[bad].Line, Column: row[bad].Column, Detail: "the quote that opens this cell is not closed"}
 }

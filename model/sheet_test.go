@@ -2,6 +2,7 @@ package model
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -128,4 +129,35 @@ func FuzzSheet(f *testing.F) {
 		}
 		_, _ = ParseText(TypeTable, text) // must not panic
 	})
+}
+
+func TestSeparatorDoesNotDependOnTheLength(t *testing.T) {
+	for _, c := range []struct{ top, row, want string }{
+		{"host;place", "sw%d;Berlin, Hall 2", "host|place"},
+		{"host\tplace", "sw%d\tBerlin,Hall 2", "host|place"},
+		{"Export, May\nhost;place", "sw%d;Berlin,Hall", "host|place"},
+		{"time;value;state: VAL, EST", "t%d;1,5;VAL", "time|value|state: VAL, EST"},
+		{"host,tags", "sw%d,core;lab", "host|tags"},
+		{"host, tags", "sw%d, core;lab", "host|tags"},
+		{"host,rack", `sw%d,19" wide`, "host|rack"},
+		{"host,rack;row", "sw%d,a;b", "like sep=;"},
+		{"sep=,\nhost,rack;row", "sw%d,a;b", "host|rack;row"},
+		{"host,rack", `sw%d,"open`, "line 2: the quote"},
+	} {
+		for _, rows := range []int{1, 20, 60, 5000} {
+			text := c.top + "\n"
+			for i := range rows {
+				text += fmt.Sprintf(c.row, i) + "\n"
+			}
+			sheet, err := ParseSheet(text, nil)
+			var names []string
+			for _, cell := range sheet.Header {
+				names = append(names, cell.Text)
+			}
+			isRead := err == nil && strings.Join(names, "|") == c.want && len(sheet.Rows) == rows
+			if !isRead && (err == nil || !strings.Contains(err.Error(), c.want)) {
+				t.Errorf("%q above %d rows: %q, %d rows, %v", c.top, rows, names, len(sheet.Rows), err)
+			}
+		}
+	}
 }

@@ -50,6 +50,7 @@ var (
 	numberPattern   = regexp.MustCompile(`^([-+]?)([.,]?\d[\d.,' ]*)([eE][-+]?\d+)?$`)
 	groupedDigits   = regexp.MustCompile(`^\d*$|^[1-9]\d{0,2}(?:(?:,\d{3})+|(?:\.\d{3})+|(?:'\d{3})+|(?: \d{3})+)$`)
 	ambiguousNumber = regexp.MustCompile(`^[1-9]\d{0,2}[.,]\d{3}$`)
+	groupMarks      = strings.NewReplacer(".", "", ",", "", "'", "", " ", "")
 	numberSigns     = strings.NewReplacer("\u2212", "-", "\u00a0", " ", "\u202f", " ", "\u2019", "'")
 )
 
@@ -132,7 +133,7 @@ func (s *Sheet) parseNumber(t Type, column int, text string) (Value, error) {
 	if !groupedDigits.MatchString(whole) || strings.ContainsAny(fraction, ".,' ") {
 		return Value{}, invalidf("%s is not a number: its separators are misplaced", quoted(text))
 	}
-	whole = strings.TrimLeft(strings.NewReplacer(".", "", ",", "", "'", "", " ", "").Replace(whole), "0")
+	whole = strings.TrimLeft(groupMarks.Replace(whole), "0")
 	if whole == "" {
 		whole = "0"
 	}

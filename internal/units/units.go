@@ -46,6 +46,7 @@ var table = sync.OnceValue(func() map[string]unit {
 	add("J", 3.6e6, "kwh KWh KWH")
 	add("W", 1e3, "kw KW")
 	prefixed("l", 1, "l L", "m h k M")
+	add("l", 0.1, "dl dL")
 	add("l", 1, "dm³ dm3")
 	add("l", 1000, "m³ m3 m^3")
 	add("l", 28.316846592, "ft³ ft3")
