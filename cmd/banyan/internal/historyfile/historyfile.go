@@ -1,11 +1,13 @@
 // Package historyfile reads past values from the CSV and .xlsx files that spreadsheets and
 // historians write, and divides them into requests. It does not send them. It never guesses: where
-// a file is ambiguous, the error names the line and the flag that resolves the ambiguity.
+// a file is ambiguous, the error names the lines and the flags that resolve all that it can see.
 package historyfile
 
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -43,6 +45,11 @@ type Options struct {
 	QualityCodes                                 string         // da or ua
 	Empty                                        string         // gap or skip
 	Duplicates                                   string         // first or last
+	At                                           string         // start or end, of a row's interval
+
+	Statuses map[string]string      // the qualities of statuses that are not known
+	Ignore   []string               // columns to leave out
+	Lines    struct{ From, To int } // zero for all
 }
 
 // File is the content of a file for one variable.
@@ -65,15 +72,29 @@ type reader struct {
 	table     *model.Sheet
 	unitRow   []model.Cell   // below the header, if there is one
 	fractions bool           // the times of day are fractions of a day, such as 0.25 for 06:00
-	titles    []string       // the lines above the header
+	unfolded  bool           // the file has a row for each day
+	titles    [][]model.Cell // the lines above the header
 	rows      [][]model.Cell // the rows that belong to the variable
 
 	// The index of the column with each role, or -1. The column time has dates or timestamps; clock
 	// (the time of day) and offset (the time zone) complete it.
-	time, clock, offset, value, quality, unit, tag int
+	time, clock, offset, value, quality, unit, factor, tag int
 
-	flags []int // columns such as "questionable", used if there is no quality column
+	start, end moment // of a row's interval
+	key        int    // the column by whose times the table was found
+	flags      []int  // columns of yes and no, such as "estimated"
+	ignored    []int
+
+	contents  map[int]content   // by column
+	levels    map[string]string // the quality of each status in words
+	firstUnit string
+
+	// questions are what only the user can settle. Reading goes on with a guess, to find the others too.
+	questions                 []error
+	zoneUnknown, orderUnknown bool
 }
+
+func (r *reader) ask(question error) { r.questions = append(r.questions, question) }
 
 func invalidRow(row []model.Cell, format string, args ...any) error {
 	return invalid.Input("", "line %d: "+format, append([]any{row[0].Line}, args...)...)
@@ -87,14 +108,26 @@ func (r *reader) note(text string) {
 
 // Parse reads the samples of one variable.
 func Parse(source []byte, o Options) (*File, error) {
-	r := &reader{Options: o}
+	r := &reader{
+		Options: o, time: -1, clock: -1, offset: -1, value: -1, quality: -1, unit: -1, factor: -1, tag: -1,
+		start: noMoment, end: noMoment, levels: map[string]string{}, contents: map[int]content{},
+	}
+	maps.Copy(r.levels, o.Statuses)
 	if err := r.open(source); err != nil {
 		return nil, err
 	}
-	for _, step := range []func() error{r.findTimes, r.findValues, r.selectTag, r.dropEmptyRows, r.readSamples, r.resolveDuplicates} {
+
+	for _, step := range []func() error{
+		r.assignFlags, r.findValue, r.findTimes, r.findQuality, r.selectTag, r.findUnit, r.findFactor, r.noteColumns,
+		r.dropEmptyRows, r.checkStatuses, r.readSamples, r.resolveDuplicates,
+	} {
 		if err := step(); err != nil {
-			return nil, err
+			r.ask(err)
+			break
 		}
+	}
+	if len(r.questions) > 0 {
+		return nil, invalid.Input("", "%w", errors.Join(r.questions...))
 	}
 	return &r.File, nil
 }
@@ -112,7 +145,8 @@ func (r *reader) readSamples() error {
 		if times[i].IsZero() {
 			continue
 		}
-		if times[i].UnixMilli() < 1 || times[i].After(now) {
+		isGuess := r.zoneUnknown || r.orderUnknown
+		if times[i].UnixMilli() < 1 || times[i].After(now) && !isGuess {
 			return invalidRow(row, "%.40q is %s, which is not between 1970 and now: check --zone and --date-order", r.timeText(row), times[i].UTC().Format(time.RFC3339))
 		}
 		wire := &apiv1.HistorySample{Time: times[i].UTC().Format(time.RFC3339Nano)}
@@ -143,10 +177,18 @@ func (r *reader) readSamples() error {
 // says which one to keep.
 func (r *reader) resolveDuplicates() error {
 	unique := r.Samples[:1]
+	mayRepeatHour := false
 	for _, s := range r.Samples[1:] {
 		switch last := &unique[len(unique)-1]; {
 		case !s.at.Equal(last.at), proto.Equal(s.Wire, last.Wire): // the node skips and counts an exact repeat
 			unique = append(unique, s)
+		case r.zoneUnknown && s.at.Weekday() == time.Sunday && s.at.Hour() < 4:
+			if !mayRepeatHour {
+				r.ask(invalid.Input("", "line %d: its time is listed twice, as when the clocks go back: if the order of the rows does not settle that, add --repeated-hour both", s.line))
+			}
+			mayRepeatHour = true
+		case r.Duplicates == "" && (s.Wire.GetQuality() == gap || last.Wire.GetQuality() == gap) && r.Empty == "":
+			return invalid.Input("", "line %d: it has the time of line %d, and only one of them has a value: give --empty skip, or --duplicates first or last", s.line, last.line)
 		case r.Duplicates == "":
 			return invalid.Input("", "line %d: it has the time of line %d, and another value or quality. If they are different variables, give --tag-column and --tag; "+
 				"otherwise choose with --duplicates first or last", s.line, last.line)

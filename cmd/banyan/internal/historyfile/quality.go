@@ -1,9 +1,7 @@
 package historyfile
 
 import (
-	"cmp"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -15,12 +13,6 @@ const (
 	opcDA, opcUA              = "da", "ua"
 )
 
-var qualityWords = map[string]string{
-	"ok": good, "valid": good, "gut": good, "gültig": good, "bon": good, "bueno": good,
-	"questionable": uncertain, "doubtful": uncertain, "suspect": uncertain, "stale": uncertain, "estimated": uncertain, "substituted": uncertain, "unsicher": uncertain, "ersatzwert": uncertain,
-	"invalid": bad, "error": bad, "fault": bad, "failed": bad, "schlecht": bad, "ungültig": bad, "gestört": bad, "mauvais": bad, "malo": bad, gap: gap,
-}
-
 // qualityWord reads words such as Good, Bad_NotConnected, UncertainLastUsableValue or "192 (Good)".
 func qualityWord(text string) string {
 	text = strings.ToLower(text)
@@ -28,9 +20,9 @@ func qualityWord(text string) string {
 	if m := bracketed.FindStringSubmatch(text); m != nil && startsWithDigit {
 		text = m[1]
 	}
-	text, _, _ = strings.Cut(text, "/")
-	word := strings.TrimPrefix(normalizeName(text), "opcquality")
-	if word == "goodnodata" {
+	first, _, _ := strings.Cut(text, "/")
+	word := strings.TrimPrefix(normalizeName(first), "opcquality")
+	if word == "goodnodata" || word == gap {
 		return gap
 	}
 	for _, level := range []string{good, uncertain, bad} {
@@ -38,7 +30,7 @@ func qualityWord(text string) string {
 			return level
 		}
 	}
-	return qualityWords[word]
+	return statusPhrase(text)
 }
 
 // qualityCode reads a decimal or hexadecimal code. One of OPC UA may be written as a negative number.
@@ -63,45 +55,6 @@ func standardOf(text string) string {
 		return opcDA
 	}
 	return ""
-}
-
-// findQuality finds the quality column. A column called "status" is used only if it contains
-// recognizable qualities, or if --quality-codes is given.
-func (r *reader) findQuality() (err error) {
-	if r.QualityColumn == None {
-		return nil
-	} else if r.QualityColumn != "" {
-		r.quality, err = r.columnFromFlag("--quality-column", r.QualityColumn)
-		return err
-	}
-	found := r.relatedColumns(qualityNames)
-	if len(found) == 0 {
-		found = slices.DeleteFunc(r.relatedColumns(statusNames), func(i int) bool {
-			return r.QualityCodes == "" && !slices.ContainsFunc(r.rows, func(row []model.Cell) bool { return qualityWord(row[i].Text)+standardOf(row[i].Text) != "" })
-		})
-	}
-	if len(found) > 1 {
-		return invalidRow(r.table.Header, "it is unclear which of the columns %s has the quality of %s: give --quality-column its number, or none", r.quotedNames(found), r.quotedName(r.value))
-	} else if len(found) == 1 {
-		r.quality = found[0]
-		r.note("Qualities are from " + r.quotedName(r.quality) + ".")
-	} else if r.flags = r.relatedColumns([]string{"questionable", "validity"}); len(r.flags) > 0 {
-		r.note("Qualities are from " + r.quotedNames(r.flags) + ".")
-	}
-	return nil
-}
-
-// qualityFromFlags returns the quality that the PI System and WinCC write in separate flag columns.
-func (r *reader) qualityFromFlags(row []model.Cell) (level string) {
-	for _, i := range r.flags {
-		switch normalizeName(r.table.Header[i].Text) + "=" + strings.ToLower(row[i].Text) {
-		case "questionable=true", "questionable=1":
-			level = cmp.Or(level, uncertain)
-		case "validity=0":
-			level = bad
-		}
-	}
-	return level
 }
 
 // detectCodeStandard determines whether the quality codes are OPC DA or OPC UA. It looks at all
@@ -129,11 +82,16 @@ func (r *reader) readQuality(row []model.Cell) (level, reason string, err error)
 	code, isCode := qualityCode(text)
 	validStatusCode := code&0x60 == 0 && (code&0x400 != 0 || code&0x3ff == 0) // OPC 10000-4: info bits need their type
 	switch {
-	case !isCode:
-		level = qualityWord(text)
-		_, reason, _ = strings.Cut(strings.ToLower(text), "/")
+	case !isCode || r.Statuses[text] != "":
+		level = r.levelOf(text)
+		if word, detail, _ := strings.Cut(strings.ToLower(text), "/"); word == level {
+			reason = detail
+		}
+		if level == "" && row[r.value].Text == "" { // whatever the status says, there is no value
+			level = gap
+		}
 	case r.QualityCodes == "":
-		return "", "", invalidRow(row, "the quality %.40q is ambiguous: 0 is bad in OPC DA and good in OPC UA. Give --quality-codes da or ua, or --quality-column none", text)
+		return "", "", invalidRow(row, "the quality %.40q is ambiguous: 0 is bad in OPC DA and good in OPC UA. Give --quality-codes da or ua, say what it means with --status, or give --quality-column none", text)
 	case r.QualityCodes == opcDA && code <= math.MaxUint16: // OPC DA 3.0, section 6.8: the bits QQSSSSLL
 		r.note("Quality codes are those of OPC DA.")
 		level = [4]string{bad, uncertain, "", good}[code>>6&3]
@@ -146,7 +104,10 @@ func (r *reader) readQuality(row []model.Cell) (level, reason string, err error)
 		}
 	}
 	if level == "" {
-		return "", "", invalidRow(row, "the quality %.40q is not good, uncertain, bad or gap, nor a code of OPC (see --quality-codes and --quality-column)", text)
+		return "", "", invalidRow(row, "the quality %.40q is not good, uncertain, bad or gap, nor a code of OPC (see --quality-codes, --status and --quality-column)", text)
+	}
+	if flagged := r.qualityFromFlags(row); level == good && flagged != "" {
+		level = flagged
 	}
 	return level, reason, nil
 }

@@ -50,6 +50,17 @@ var (
 
 func isNumber(text string) bool { return plainNumber.MatchString(text) }
 
+var numericText = lazyregexp.New(`^[-+−]?[.,]?\d[\d.,' \x{a0}\x{202f}]*(?:[eE][-+]?\d+)?$`)
+
+// isNumeric reports whether a text is a number in any locale, with or without thousands separators.
+func isNumeric(text string) bool { return numericText.MatchString(text) }
+
+// isStamp reports whether a text is a date, or a number that can be one.
+func isStamp(text string) bool {
+	_, ok := parseStamp(text)
+	return ok
+}
+
 // isTime reports whether a text is a date, and not just a number that could be one.
 func isTime(text string) bool {
 	_, ok := parseStamp(text)
@@ -195,6 +206,16 @@ func (s *stamp) day(order string) (time.Time, bool) {
 	}
 	t := time.Date(year, time.Month(month), day, 0, 0, 0, 0, time.UTC)
 	return t, int(t.Month()) == month && t.Day() == day
+}
+
+// wall returns the time on the clock as if it were UTC, and whether its date exists. order applies if the
+// stamp leaves that open.
+func (s *stamp) wall(order string) (time.Time, bool) {
+	if len(s.orders) == 1 {
+		order = s.orders[0]
+	}
+	day, valid := s.day(order)
+	return day.Add(s.clock), valid
 }
 
 var offsetText = lazyregexp.New(`^(?:utc|gmt)? ?([-+])(\d\d?):?([0-5]\d)?$`)

@@ -28,11 +28,23 @@ func (r *reader) timeText(row []model.Cell) string {
 	return row[r.time].Text
 }
 
-// stampOf combines the date, time-of-day and offset cells of a row.
-func (r *reader) stampOf(row []model.Cell) (stamp, error) {
-	s, ok := parseStamp(row[r.time].Text)
-	if ok && r.clock >= 0 {
-		text := row[r.clock].Text
+// stampOf combines the date, time-of-day and offset cells of a row. isEnd chooses within a cell that has an interval.
+func (r *reader) stampOf(row []model.Cell, at moment, isEnd bool) (stamp, error) {
+	date, end, isInterval := cutInterval(row[at.date].Text)
+	s, ok := parseStamp(date)
+	switch {
+	case !ok || !isInterval || !isEnd:
+	case onlyClock.MatchString(end):
+		s.clock, _, ok = parseClock(normalizeText(end))
+	default:
+		s, ok = parseStamp(end)
+	}
+
+	if ok && at.clock >= 0 {
+		text, end, isInterval := cutInterval(row[at.clock].Text)
+		if isInterval && isEnd {
+			text = end
+		}
 		dateOnly := s.clock == 0 && s.instant.IsZero()
 		ok = dateOnly && text != ""
 		expectsFraction := r.fractions || s.serial
@@ -44,7 +56,7 @@ func (r *reader) stampOf(row []model.Cell) (stamp, error) {
 		}
 	}
 	if !ok {
-		return s, invalidRow(row, "%.40q is not a time like 2026-01-02 03:04:05 (see --time-column)", r.timeText(row))
+		return s, invalidRow(row, "%.40q is not a time like 2026-01-02 03:04:05 (see --time-column, or leave the row out with --lines)", r.timeText(row))
 	}
 	if r.offset >= 0 && s.zone == "" {
 		s.zone = row[r.offset].Text
@@ -52,27 +64,47 @@ func (r *reader) stampOf(row []model.Cell) (stamp, error) {
 	return s, nil
 }
 
-// readTimes returns the time of each row, or zero for a row that is to be left out.
-func (r *reader) readTimes() ([]time.Time, error) {
+// readStamps parses the time of each row.
+func (r *reader) readStamps() ([]stamp, error) {
 	// 0.25 can be the fraction 06:00 or the time 00:25. It is a fraction if some other cell of the
 	// column can only be a fraction.
 	r.fractions = r.clock >= 0 && slices.ContainsFunc(r.rows, func(row []model.Cell) bool {
 		return dayFraction.MatchString(row[r.clock].Text) && !onlyClock.MatchString(row[r.clock].Text)
 	})
+	own := moment{r.time, r.clock}
+	isEnd := r.start != noMoment && (r.At == atEnd || own != r.start)
 	stamps := make([]stamp, len(r.rows))
 	for i, row := range r.rows {
 		var err error
-		if stamps[i], err = r.stampOf(row); err != nil {
+		if stamps[i], err = r.edgeOf(row, own, isEnd); err != nil {
 			return nil, err
 		}
+	}
+	if r.start == noMoment && endDaysAtMidnight(stamps) {
+		r.note("00:00 after the evening of its own date is the end of that day.")
+	}
+	return stamps, nil
+}
+
+// readTimes returns the time of each row, or zero for a row that is to be left out.
+func (r *reader) readTimes() ([]time.Time, error) {
+	stamps, err := r.readStamps()
+	if err != nil {
+		return nil, err
 	}
 	order, err := r.chooseOrder(stamps)
 	if err != nil {
 		return nil, err
 	}
-	if err := r.checkHeaderZone(stamps); err != nil {
-		return nil, err
+	r.dropTotals(order)
+	if len(r.rows) < len(stamps) {
+		stamps, _ = r.readStamps() // these rows were read before
 	}
+	if err := r.checkHeaderZone(stamps); err != nil {
+		r.ask(err)
+		r.Zone, r.zoneUnknown = time.UTC, true
+	}
+
 	times := make([]time.Time, len(stamps))
 	later := make([]time.Time, len(stamps)) // the second instant of a time in a repeated hour
 	zones := map[string]*time.Location{}
@@ -81,17 +113,17 @@ func (r *reader) readTimes() ([]time.Time, error) {
 		if !s.instant.IsZero() {
 			continue
 		}
-		day, valid := s.day(map[bool]string{true: s.orders[0], false: order}[len(s.orders) == 1])
+		wall, valid := s.wall(order)
 		if !valid {
 			return nil, invalidRow(r.rows[i], "there is no date %.40q (see --date-order)", r.rows[i][r.time].Text)
 		}
 		if s.serial {
 			r.note("Day numbers are a spreadsheet's, counted from " + cmp.Or(r.DateSystem, "1900") + ".")
 			if r.DateSystem == "1904" {
-				day = day.AddDate(0, 0, 1462)
+				wall = wall.AddDate(0, 0, 1462)
 			}
 		}
-		if times[i], later[i], err = r.resolveInstant(r.rows[i], day.Add(s.clock), s.zone, zones); err != nil {
+		if times[i], later[i], err = r.resolveInstant(r.rows[i], wall, s.zone, zones); err != nil {
 			return nil, err
 		}
 	}
@@ -125,8 +157,10 @@ func (r *reader) chooseOrder(stamps []stamp) (string, error) {
 		for _, other := range orders[1:] {
 			a, _ := s.day(orders[0])
 			if b, _ := s.day(other); len(s.orders) > 1 && !a.Equal(b) {
-				return "", invalidRow(r.rows[i], "%.40q is ambiguous: give --date-order %s for %s, or %s for %s",
-					r.rows[i][r.time].Text, orders[0], a.Format("2 January 2006"), other, b.Format("2 January 2006"))
+				r.ask(invalidRow(r.rows[i], "%.40q is ambiguous: give --date-order %s for %s, or %s for %s",
+					r.rows[i][r.time].Text, orders[0], a.Format("2 January 2006"), other, b.Format("2 January 2006")))
+				r.orderUnknown = true
+				return orders[0], nil
 			}
 		}
 	}
@@ -146,9 +180,9 @@ func (r *reader) checkHeaderZone(stamps []stamp) error {
 	}
 	where := "the column " + r.quotedName(column)
 	line := r.table.Header[0].Line
-	for i, title := range r.titles {
-		if stated := titleZone.FindStringSubmatch(title); m == nil && stated != nil {
-			m, where, line = stated, "the file", i+1
+	for _, title := range r.titles {
+		if stated := titleZone.FindStringSubmatch(strings.Join(textsOf(title), ";")); m == nil && stated != nil {
+			m, where, line = stated, "the file", title[0].Line
 		}
 	}
 	zoneless := slices.IndexFunc(stamps, func(s stamp) bool { return s.zone == "" && s.instant.IsZero() })

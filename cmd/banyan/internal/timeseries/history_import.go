@@ -27,18 +27,20 @@ type importOptions struct {
 
 func newHistoryImport(c *cli.Invocation) *cobra.Command {
 	var o historyfile.Options
-	var zone string
+	var zone, lines string
+	var statuses []string
 	var options importOptions
 	cmd := &cobra.Command{
 		Use:   "import PATH:NAME FILE",
 		Short: "Add past values of a variable from a CSV file or a workbook",
 		Long: `Add past values to a variable, at the node that owns it. FILE is CSV or .xlsx, or - for standard
-input. It has a header, a column of times (or one of dates and one of times of day), a column of
-values and, optionally, one of qualities: words, or the codes of OPC DA or UA. An empty value is
-a gap. Of a file with many variables, --column chooses a column and --tag chooses rows.
+input. It has a column of times (or one of dates and one of times of day), a column of values and,
+optionally, one of qualities: words, or the codes of OPC DA or UA. Rows may be intervals, or days
+with a column for each time of day. An empty value is a gap.
+Of a file with many variables, --column chooses a column and --tag chooses rows.
 
 The whole file is checked before anything is sent. Where it is ambiguous, the error names the
-line and the flag that settles it. --dry-run shows how the file is read, and has the node check
+lines and the flags that settle it. --dry-run shows how the file is read, and has the node check
 rights, retention and disk space.
 
 Stored samples stay unless you give --replace. An import can be repeated, and needs the right
@@ -60,11 +62,15 @@ configure.`,
 	flags.StringVar(&o.Unit, "unit", "", "`UNIT` of the file's numbers, which are converted to the variable's")
 	flags.StringVar(&o.Sheet, "sheet", "", "`NAME` of the sheet of a workbook")
 	flags.StringVar(&o.Encoding, "encoding", "", "`ENCODING` of a text file, like windows-1250")
+	flags.StringArrayVar(&statuses, "status", nil, "what a status of the file means, as `TEXT=QUALITY` with good, uncertain, bad or gap; repeatable")
+	flags.StringArrayVar(&o.Ignore, "ignore", nil, "`NAME` or number of a column to leave out; repeatable")
+	flags.StringVar(&lines, "lines", "", "import only the rows in the lines `FROM-TO`, as of a file with several tables")
 	choices := []struct {
 		value       *string
 		name, usage string
 		allowed     []string
 	}{
+		{&o.At, "at", "`EDGE` of a row's interval at which it is stored", []string{"start", "end"}},
 		{&o.DateOrder, "date-order", "`ORDER` of day, month and year", []string{"dmy", "mdy", "ymd"}},
 		{&o.DateSystem, "date-system", "`YEAR` from which a spreadsheet's day numbers count", []string{"1900", "1904"}},
 		{&o.RepeatedHour, "repeated-hour", "`WHICH` pass of the repeated hour in autumn is meant, if the order of rows does not tell", []string{"first", "second", "both"}},
@@ -86,6 +92,17 @@ configure.`,
 				return cli.Usagef(cmd, "--%s %q: write one of %s", f.name, *f.value, strings.Join(f.allowed, ", "))
 			}
 		}
+		if _, err := fmt.Sscanf(lines, "%d-%d", &o.Lines.From, &o.Lines.To); lines != "" && (err != nil || o.Lines.From < 1) {
+			return cli.Usagef(cmd, "--lines %q: write the first and the last line, like 15-62", lines)
+		}
+		o.Statuses = map[string]string{}
+		for _, pair := range statuses {
+			text, level, _ := strings.CutLast(pair, "=")
+			if !slices.Contains([]string{"good", "uncertain", "bad", "gap"}, level) {
+				return cli.Usagef(cmd, "--status %q: write it like E=uncertain, with good, uncertain, bad or gap", pair)
+			}
+			o.Statuses[text] = level
+		}
 		if flags.Changed("zone") {
 			if o.Zone, err = historyfile.ParseZone(zone); err != nil {
 				return cli.Usagef(cmd, "--zone %q: write a time zone like Europe/Berlin, or an offset like +01:00", zone)
@@ -96,13 +113,27 @@ configure.`,
 	return cmd
 }
 
-func importFile(ctx context.Context, c *cli.Invocation, address model.Address, name string, o historyfile.Options, options importOptions) (err error) {
-	var source []byte
-	if name == "-" {
-		source, err = io.ReadAll(c.In)
-	} else {
-		source, err = os.ReadFile(name)
+// maxImportBytes is about what the most cells of a file take.
+const maxImportBytes = 128 << 20
+
+func readImport(from io.Reader, name string) ([]byte, error) {
+	if name != "-" {
+		file, err := os.Open(name)
+		if err != nil {
+			return nil, err
+		}
+		defer file.Close()
+		from = file
 	}
+	source, err := io.ReadAll(io.LimitReader(from, maxImportBytes+1))
+	if len(source) > maxImportBytes {
+		return nil, model.Errorf(model.KindInvalid, "%s has more than %d MiB: split it", name, maxImportBytes>>20)
+	}
+	return source, err
+}
+
+func importFile(ctx context.Context, c *cli.Invocation, address model.Address, name string, o historyfile.Options, options importOptions) error {
+	source, err := readImport(c.In, name)
 	if err != nil {
 		return err
 	}

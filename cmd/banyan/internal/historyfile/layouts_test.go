@@ -1,0 +1,159 @@
+package historyfile
+
+import (
+	"encoding/csv"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"banyan/model"
+)
+
+func TestTablesAreFoundAsAPersonWould(t *testing.T) {
+	wh := Options{VariableUnit: "Wh"}
+	const two, twoWh = "11-13T10:00=1.5 11-13T10:15=2.5", "11-13T10:00=1500 11-13T10:15=2500"
+	for _, c := range []struct {
+		source string
+		o      Options
+		want   string
+	}{
+		{"Customer,A,¶Start date,11/13/2025,¶,,¶Interval start,Meter,Usage¶11/13/2025 10:00,4711000,1.5¶11/13/2025 10:15,4711000,2.5", Options{}, two},
+		{"2025-11-14¶time;value¶2025-11-13 10:00;1,5¶2025-11-13 10:15;2,5¶Made by;Meter Ltd", Options{}, two},
+		{"20251101,61¶20251102,59", Options{}, "11-01T00:00=61 11-02T00:00=59"},
+		{"Datum;Zeit;Stand¶10.11.25;11:39;381,000", Options{}, "11-10T11:39=381"},
+		{",Roof,Roof¶,Yield,Grid¶,Analog,Analog¶DD.MM.YYYY,[kWh],[Wh]¶13.11.2025,1.5,7", Options{VariableUnit: "Wh", Column: "Yield"}, "11-13T00:00=1500"},
+		{";Power [kW];;Energy [kWh];¶Datum;A;B;C;D¶13.11.2025;1;2;3;4", Options{VariableUnit: "Wh", Column: "D"}, "11-13T00:00=4000"},
+		{"from;to;value;from;to;value¶13.11.2025;14.11.2025;9;13.11.2025 10:00;13.11.2025 10:15;1,5¶;;;13.11.2025 10:15;13.11.2025 10:30;2,5", Options{Column: "6", At: atStart}, two},
+		{"time;value¶13.11.2025 10:00;1,5¶Second meter¶time;value¶13.11.2025 10:00;7", Options{}, "like --lines 2-2"},
+		{"time;a¶13.11.2025 10:00;1,5¶Second meter¶time;b¶13.11.2025 10:00;7", Options{Column: "b", Lines: struct{ From, To int }{5, 5}}, "11-13T10:00=7"},
+		{"time;value¶13.11.2025 10:00;1,5¶yesterday;2", Options{}, `line 3: "yesterday" is not a time`},
+
+		// Intervals.
+		{"Datum;von;bis;Wert¶13.11.2025;23:45;00:00;3", Options{At: atEnd}, "11-14T00:00=3"},
+		{"Datum;von;bis;Wert¶13.11.2025;23:45;00:00;3", Options{TimeColumn: "Datum,bis"}, "11-14T00:00=3"},
+		{"Datum;Zeit;Wert¶13.11.2025;23:30;1¶13.11.2025;23:45;2¶13.11.2025;00:00;3", Options{}, "11-13T23:30=1 11-13T23:45=2 11-14T00:00=3"},
+		{"Datum;Zeit;Wert¶13.11.2025;00:30;1¶13.11.2025;00:15;2¶13.11.2025;00:00;3", Options{}, "11-13T00:00=3 11-13T00:15=2 11-13T00:30=1"},
+		{"period,use¶2025-11-13 10:00 to 2025-11-13 10:15,1.5", Options{At: atEnd}, "11-13T10:15=1.5"},
+		{"Begin,End,value¶2025-11-13,2025-11-14,99¶2025-11-13,2025-11-13 00:15,1", Options{At: atStart}, "11-13T00:00=1"},
+		{"Giorno;00:00-12:00;12:00-00:00¶13/11/2025;1;2", Options{At: atEnd}, "11-13T12:00=1 11-14T00:00=2"},
+
+		// Units and factors.
+		{"time;Bezug (kWh) - Gesamt¶2025-11-13 10:00;1,5¶2025-11-13 10:15;2,5", wh, twoWh},
+		{"time;kWh.mean¶2025-11-13 10:00;1,5¶2025-11-13 10:15;2,5", wh, twoWh},
+		{"time;UsageKwh¶2025-11-13 10:00;1,5¶2025-11-13 10:15;2,5", wh, twoWh},
+		{"time;Verbrauch (in kWh)¶2025-11-13 10:00;1,5¶2025-11-13 10:15;2,5", wh, twoWh},
+		{"time;value;Eenheid¶2025-11-13 10:00;1,5;kWh¶2025-11-13 10:15;2500;Wh", wh, twoWh},
+		{"Unit;kWh¶¶time;value¶2025-11-13;1", wh, "may be in kWh"},
+		{"time;value;factor¶2025-11-13;1500;0,001", Options{}, "11-13T00:00=1.5"},
+		{"time;value;factor¶2025-11-13;1500;0,001", Options{Ignore: []string{"factor"}}, "11-13T00:00=1500"},
+
+		// Statuses.
+		{"time;value;Validation status¶2025-11-13;1;Valid¶2025-11-14;2;Estimated¶2025-11-15;3;Messwert ungültig", Options{}, "11-13T00:00=1 11-14T00:00=2/uncertain 11-15T00:00=3/bad"},
+		{"time;value;;¶2025-11-13;1;;¶2025-11-14;2;berechnet;", Options{}, "11-13T00:00=1 11-14T00:00=2/uncertain"},
+		{"time;a;Geschat?;b;Geschat?¶2025-11-13;1;N;2;Y", Options{Column: "b"}, "11-13T00:00=2/uncertain"},
+		{"time;value;status¶2025-11-13;1;not valid", Options{}, `--status "not valid=good"`},
+		{"time;value;status¶2025-11-13;1;E", Options{Statuses: map[string]string{"E": uncertain}}, "11-13T00:00=1/uncertain"},
+
+		// Tags and roles.
+		{"name;code;time;value¶Depot;day;2025-11-13;1¶Depot;night;2025-11-13;2", Options{Tag: "night"}, "11-13T00:00=2"},
+		{"time;Volume;Register¶2025-11-13;1;in¶2025-11-13;2;out", Options{}, `"Register" names several variables`},
+		{"time,value,,¶2025-11-13,1,5,", Options{}, "--ignore 3"},
+		{"time,value¶2025-11-13,1", Options{Column: "2", QualityColumn: "value"}, "a column has one role"},
+	} {
+		got := read(c.source, c.o)
+		if isError := strings.HasPrefix(got, "line "); got != c.want && (!isError || !strings.Contains(got, c.want)) {
+			t.Errorf("%s:\ngot  %s\nwant %s", c.source, got, c.want)
+		}
+	}
+}
+
+func TestAllQuestionsComeAtOnce(t *testing.T) {
+	got := readWith("start,end,a,b,status¶01/02/2025 10:00,01/02/2025 11:00,1,2,X", Options{})
+	for _, flag := range []string{"--column", "--at start", "--status", "--date-order", "--zone"} {
+		if !strings.Contains(got, flag) {
+			t.Errorf("%s is not named in:\n%s", flag, got)
+		}
+	}
+}
+
+func TestEveryColumnAndRowIsAccountedFor(t *testing.T) {
+	source := "Meter;7\ntime;value;price;note\n2025-11-13;1;2;x\n2025-11-14;;2;y\nTotal;1;;\n"
+	file, err := Parse([]byte(source), Options{Type: model.TypeFloat64, Zone: time.UTC, Empty: "skip", VariableUnit: "W"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"Line 2 names the columns", `left out: "price", "note"`, "no value are left out: 1", "From line 5 on", "names no unit"} {
+		if notes := strings.Join(file.Notes, "\n"); !strings.Contains(notes, want) {
+			t.Errorf("%q is not among:\n%s", want, notes)
+		}
+	}
+}
+
+// randomExport writes quarter hours from start in a random dialect and layout.
+func randomExport(random *rand.Rand, start time.Time, values []int) string {
+	pick := func(choices ...string) string { return choices[random.IntN(len(choices))] }
+	mark, date, layout := pick(".", ","), pick("2006-01-02", "02.01.2006", "2 Jan 2006"), random.IntN(5)
+	var text strings.Builder
+	w := csv.NewWriter(&text)
+	w.Comma, w.UseCRLF = rune(pick(",", ";", "\t", "|")[0]), random.IntN(2) == 0
+
+	records := [][]string{
+		{"Time", "Use (kWh)"}, {"Date", "Time", "Energy_kWh", "Place"}, {"From", "To", "Value", "Unit", "Status"}, {"Datum", "von", "bis", "kWh", ""}, {"Period", "kWh"},
+	}[layout : layout+1]
+	if random.IntN(2) == 0 {
+		records = append([][]string{{"Customer", "Example, Ltd"}, {"Start date", start.Format(date)}, {""}}, records...)
+	}
+	for i, v := range values {
+		from := start.Add(time.Duration(i) * 15 * time.Minute)
+		to, value := from.Add(15*time.Minute), fmt.Sprintf("%d%s%02d", v/100, mark, v%100)
+		records = append(records, [][]string{
+			{from.Format(date + " 15:04"), value},
+			{from.Format(date), from.Format("15:04"), value, "Berlin, Hall 2"},
+			{from.Format(date + " 15:04"), to.Format(date + " 15:04"), value, "kWh", "measured"},
+			{from.Format(date), from.Format("15:04"), to.Format("15:04"), value, ""},
+			{from.Format(date+" 15:04") + " - " + to.Format(date+" 15:04"), value},
+		}[layout])
+	}
+	if random.IntN(2) == 0 {
+		records = append(records, []string{"Total", "7"}, []string{"Exported by the portal"})
+	}
+	_ = w.WriteAll(records) // a builder does not fail
+	return text.String()
+}
+
+func TestWrittenTablesComeBack(t *testing.T) {
+	start := time.Date(2025, 11, 13, 23, 0, 0, 0, time.UTC)
+	for seed := range uint64(200) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		values := make([]int, 1+random.IntN(map[bool]int{true: 5000, false: 80}[seed%25 == 0]))
+		for i := range values {
+			values[i] = random.IntN(100_000)
+		}
+		source := randomExport(random, start, values)
+		file, err := Parse([]byte(source), Options{Type: model.TypeInt64, VariableUnit: "Wh", Zone: time.UTC, At: atStart})
+		if err != nil || len(file.Samples) != len(values) {
+			t.Fatalf("seed %d: %v\n%.400s", seed, err, source)
+		}
+		for i, s := range file.Samples {
+			if !s.at.Equal(start.Add(time.Duration(i)*15*time.Minute)) || s.Wire.GetValue().GetStringValue() != fmt.Sprint(10*values[i]) {
+				t.Fatalf("seed %d, row %d: %v\n%.400s", seed, i, s.Wire, source)
+			}
+		}
+	}
+}
+
+func BenchmarkParse(b *testing.B) {
+	for _, rows := range []int{3500, 35_000, 350_000} {
+		b.Run(fmt.Sprint(rows), func(b *testing.B) {
+			source := []byte(randomExport(rand.New(rand.NewPCG(1, 0)), time.Date(2015, 1, 1, 0, 0, 0, 0, time.UTC), make([]int, rows)))
+			b.ReportAllocs()
+			for b.Loop() {
+				if _, err := Parse(source, Options{Type: model.TypeFloat64, Zone: time.UTC, At: atStart}); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,258 @@
+package historyfile
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"banyan/internal/invalid"
+	"banyan/internal/text/sheet"
+	"banyan/model"
+)
+
+// sampledRows is how many rows show what a column holds.
+const sampledRows = 200
+
+var totalNames = strings.Fields(`total totals grandtotal sum summe gesamt somme totale totaal итого 合計 合计`)
+
+// open splits the file, and finds its table as a person would: by the column in which times stand one
+// below the other.
+func (r *reader) open(source []byte) error {
+	var wanted []string
+	if _, err := strconv.Atoi(r.Column); err != nil && r.Column != "" {
+		wanted = []string{r.Column}
+	}
+	text, err := sheet.Read(source, sheet.Options{Encoding: r.Encoding, Sheet: r.Sheet, Columns: wanted, Milliseconds: true})
+	if err != nil && sheet.IsWorkbook(source) && strings.Contains(err.Error(), "name one") {
+		return invalid.Input("", "%w (--sheet)", err)
+	} else if err != nil && strings.Contains(err.Error(), "not UTF-8") {
+		return invalid.Input("", "%w, or give --encoding", err)
+	} else if err != nil {
+		return err
+	}
+	if r.table, err = model.SplitSheet(text, wanted); err != nil {
+		return err
+	}
+	if r.table.Truncated {
+		return invalid.Input("", "the file has more than two million cells: split it")
+	}
+
+	above, body := r.selectLines(r.table.Rows)
+	if len(body) == 0 {
+		return invalid.Input("", "the file has no samples")
+	}
+	r.readHeader(above, body)
+	if err := r.readBody(body); err != nil {
+		return err
+	}
+	r.unfoldDays()
+	r.table.Rows = r.rows
+	return nil
+}
+
+// selectLines divides the records into the rows of data that --lines selects, and what stands above their table.
+func (r *reader) selectLines(records [][]model.Cell) (above, body [][]model.Cell) {
+	from := 0
+	if r.Lines.From > 0 {
+		r.note(fmt.Sprintf("Only the lines %d to %d are read.", r.Lines.From, r.Lines.To))
+		records = slices.DeleteFunc(records, func(row []model.Cell) bool { return row[0].Line > r.Lines.To })
+		if from = slices.IndexFunc(records, func(row []model.Cell) bool { return row[0].Line >= r.Lines.From }); from < 0 {
+			return nil, nil
+		}
+	}
+
+	isData := r.findKeyColumn(records[from:min(len(records), from+sampledRows)])
+	start := from + slices.IndexFunc(records[from:], isData)
+	if start < from { // no time is legible, which the first row will show
+		start = min(from+1, len(records))
+	}
+	if start+1 < len(records) && filled(records[start]) == 1 && isText(records[start+1]) { // a date as a title
+		start += 1 + max(slices.IndexFunc(records[start+1:], isData), 0)
+	}
+
+	top := start
+	for top > 0 && top <= from && isData(records[top-1]) {
+		top--
+	}
+	return records[:top], records[start:]
+}
+
+// findKeyColumn finds the column with most times, and returns a test for a row of data. Numbers count as times
+// only if nothing else does.
+func (r *reader) findKeyColumn(sample [][]model.Cell) (isData func([]model.Cell) bool) {
+	for _, is := range []func(string) bool{isTimeOrInterval, isStamp} {
+		counts := map[int]int{}
+		for _, row := range sample {
+			for i := range row[:min(len(row), maxKeyColumn)] {
+				if is(row[i].Text) && !isAccountLine(row) {
+					counts[i]++
+				}
+			}
+		}
+		for i := range maxKeyColumn {
+			if counts[i] > counts[r.key] {
+				r.key = i
+			}
+		}
+		if 2*counts[r.key] >= len(slices.DeleteFunc(slices.Clone(sample), isText)) && counts[r.key] > 0 {
+			return func(row []model.Cell) bool { return r.key < len(row) && is(row[r.key].Text) && !isAccountLine(row) }
+		}
+	}
+	return func([]model.Cell) bool { return false }
+}
+
+// maxKeyColumn bounds the search in a wide file.
+const maxKeyColumn = 32
+
+// isAccountLine reports whether a row is a name and a value, such as "Start date, 2026-01-01".
+func isAccountLine(row []model.Cell) bool {
+	return filled(row) <= 2 && row[0].Text != "" && isText(row[:1])
+}
+
+// isText reports whether a row has neither a number nor a time.
+func isText(row []model.Cell) bool {
+	return !slices.ContainsFunc(row, func(c model.Cell) bool { return isNumeric(c.Text) || isTimeOrInterval(c.Text) })
+}
+
+func filled(row []model.Cell) (n int) {
+	for _, c := range row {
+		if c.Text != "" {
+			n++
+		}
+	}
+	return n
+}
+
+func textsOf(row []model.Cell) (texts []string) {
+	for _, c := range row {
+		texts = append(texts, c.Text)
+	}
+	return texts
+}
+
+func distinctCells(row []model.Cell) int {
+	return len(slices.Compact(slices.Sorted(slices.Values(textsOf(row)))))
+}
+
+// readHeader finds the row that names the columns among those above the table, and a row of units below it.
+// A table without a header gets one without names.
+func (r *reader) readHeader(above, body [][]model.Cell) {
+	at := len(above) - 1
+	for at >= 0 && filled(above[at]) == 1 && above[at][0].Text != "" && len(body[0]) > 1 { // a title or a remark
+		at--
+	}
+	if at > 0 && isUnitRow(above[at], above[at-1], r.key) && filled(above[at-1]) > 1 && !isAccountLineAbove(above[at-1], above[at]) {
+		r.unitRow = above[at]
+		at--
+	}
+
+	// A header of several rows may end with what its columns have in common.
+	for i := at - 1; i >= 0 && above[i][0].Text == "" && above[at][0].Text == ""; i-- {
+		if distinctCells(above[i]) > distinctCells(above[at]) {
+			at = i
+		}
+	}
+
+	if at < 0 {
+		r.note("The file has no header.")
+		for range body[0] {
+			r.table.Header = append(r.table.Header, model.Cell{Line: body[0][0].Line})
+		}
+		r.titles = above
+		return
+	}
+	r.table.Header = above[at]
+	r.titles = slices.Concat(above[:at], slices.DeleteFunc(slices.Clone(above[at+1:]), func(row []model.Cell) bool { return filled(row) > 1 || row[0].Text == "" }))
+	if len(above) > 1 {
+		r.note(fmt.Sprintf("Line %d names the columns, and the rows begin in line %d.", above[at][0].Line, body[0][0].Line))
+	}
+}
+
+// isAccountLineAbove reports whether a row is a name and a value above a header, and not itself a header above units.
+func isAccountLineAbove(row, below []model.Cell) bool {
+	return isAccountLine(row) && !slices.Contains(timeNames, normalizeName(row[0].Text)) && slices.Contains(timeNames, normalizeName(below[0].Text))
+}
+
+// readBody takes the rows of data. It leaves out repeated headers and a footer, and refuses whatever else
+// is not such a row.
+func (r *reader) readBody(body [][]model.Cell) error {
+	end := len(body)
+	for end > 1 && isFooter(body[end-1]) {
+		end--
+	}
+	if end < len(body) {
+		r.note(fmt.Sprintf("From line %d on, the file has totals or remarks, which are left out.", body[end][0].Line))
+	}
+
+	header := r.table.Header
+	names := textsOf(header)
+	named := len(header)
+	for named > 0 && header[named-1].Text == "" {
+		named--
+	}
+	for i, row := range body[:end] {
+		isOnlyTime := filled(row) == 1 && r.key < len(row) && row[r.key].Text != ""
+		switch {
+		case row[0].Text == names[0] && named > 0 && slices.Equal(textsOf(row[:min(len(row), named)]), names[:named]):
+			r.note("Repeated headers are left out.")
+			continue
+		case i > 0 && !r.mayHaveTime(row) && isText(row):
+			r.ask(invalidRow(row, "%.40q is not a row of the table above it. If another table follows, import one at a time, like --lines %d-%d",
+				strings.Join(textsOf(row), " "), body[0][0].Line, body[i-1][0].Line))
+			return nil
+		case len(row) < named && !isOnlyTime, filled(row[min(len(row), len(header)):]) > 0:
+			return invalid.Input("", "line %d has %d fields, the header %d", row[0].Line, len(row), len(header))
+		}
+		for len(row) < len(header) {
+			row = append(row, model.Cell{Line: row[0].Line})
+		}
+		r.rows = append(r.rows, row)
+	}
+	return nil
+}
+
+// mayHaveTime is a quick test that spares most rows from being parsed twice.
+func (r *reader) mayHaveTime(row []model.Cell) bool {
+	return r.key < len(row) && row[r.key].Text != "" && unicode.IsDigit(rune(row[r.key].Text[0]))
+}
+
+func isFooter(row []model.Cell) bool {
+	label := cmp.Or(textsOf(row)...)
+	return slices.Contains(totalNames, normalizeName(label)) || isText(row)
+}
+
+// unfoldDays turns a table with a row for each day, and a column for each time of day, into one with a row
+// for each of its values.
+func (r *reader) unfoldDays() {
+	var clocks, others []int
+	for i, c := range r.table.Header {
+		if from, _, _ := cutInterval(c.Text); strings.Contains(from, ":") && onlyClock.MatchString(from) {
+			clocks = append(clocks, i)
+		} else {
+			others = append(others, i)
+		}
+	}
+	if len(clocks) < max(len(others), 2) {
+		return
+	}
+
+	unfold := func(row []model.Cell, clock, value string) (cells []model.Cell) {
+		for _, i := range others {
+			cells = append(cells, row[i])
+		}
+		return append(cells, model.Cell{Text: clock, Line: row[0].Line}, model.Cell{Text: value, Line: row[0].Line})
+	}
+	var rows [][]model.Cell
+	for _, row := range r.rows {
+		for _, i := range clocks {
+			rows = append(rows, unfold(row, r.table.Header[i].Text, row[i].Text))
+		}
+	}
+	r.note(fmt.Sprintf("Each row is a day, with %d times of day as its columns.", len(clocks)))
+	r.table.Header = unfold(r.table.Header, "time", "value")
+	r.rows, r.unitRow, r.key = rows, nil, max(slices.Index(others, r.key), 0)
+	r.unfolded = true
+}

@@ -1,0 +1,190 @@
+package historyfile
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"banyan/internal/text/lazyregexp"
+	"banyan/internal/units"
+	"banyan/model"
+)
+
+var (
+	unitNames = strings.Fields(`unit units uom engunits einheit maßeinheit unité unidad unità eenheid jednostka`)
+	// unitSpellings are what exports write for the units of energy, in lower case.
+	unitSpellings = map[string]string{"wh": "Wh", "kwh": "kWh", "mwh": "MWh", "kw": "kW", "m3": "m³"}
+
+	unitWords   = strings.NewReplacer("kilowatt-hours", "kWh", "kilowatts", "kW")
+	nameToken   = lazyregexp.New(`[^\s_.,:;()\[\]"=-]+`)
+	camelSuffix = lazyregexp.New(`\p{Ll}([KM]?W[Hh]|K[Ww][Hh]?)$`)
+)
+
+// spelledUnit returns the unit that a text is, or "".
+func spelledUnit(text string) string {
+	if units.Known(text) {
+		return text
+	}
+	return unitSpellings[strings.ToLower(text)]
+}
+
+// isUnitRow reports whether a row has units, or the formats of its columns, rather than their names. A unit that is not
+// known counts if the row has nothing below the name of the times.
+func isUnitRow(row, above []model.Cell, key int) bool {
+	for i, c := range row {
+		isUnit := strings.Trim(c.Text, "-") == "" || strings.HasPrefix(c.Text, "[") || spelledUnit(strings.Trim(c.Text, "()")) != ""
+		if i != key && !isUnit {
+			return key < min(len(row), len(above)) && row[key].Text == "" && slices.Contains(timeNames, normalizeName(above[key].Text))
+		}
+	}
+	return true
+}
+
+// findUnit finds the unit of the values: from --unit, a column of units, a row of units, or the header.
+func (r *reader) findUnit() error {
+	isUnits := func(i int) bool {
+		texts, _ := r.distinct(i)
+		isOther := func(text string) bool {
+			return text != "" && (spelledUnit(text) == "" || utf8.RuneCountInString(text) < 2)
+		}
+		return r.isNamed(i, unitNames) || strings.HasSuffix(normalizeName(r.table.Header[i].Text), "unit") || !slices.ContainsFunc(texts, isOther)
+	}
+	columns := r.related(r.unassignedColumns(isUnits), unitNames)
+	if r.tag >= 0 && isUnits(r.tag) {
+		columns = []int{r.tag}
+	}
+
+	switch {
+	case r.Unit != "":
+	case len(columns) == 1:
+		r.unit = columns[0]
+		r.note("Units are from " + r.quotedName(r.unit) + ".")
+	case r.VariableUnit == "":
+	case len(columns) > 1:
+		r.ask(invalidRow(r.table.Header, "it is unclear which of the columns %s has the unit of the values: give it with --unit", r.quotedNames(columns)))
+	case r.value < len(r.unitRow) && strings.Trim(r.unitRow[r.value].Text, "[]()-") != "":
+		r.Unit = strings.Trim(r.unitRow[r.value].Text, "[]()")
+	default:
+		r.findUnitInHeader()
+	}
+	return nil
+}
+
+// findUnitInHeader looks at the name of the value column, and then at the lines above it, from the nearest.
+func (r *reader) findUnitInHeader() {
+	name := r.table.Header[r.value].Text
+	unit, certain := r.unitIn(name)
+	if m := bracketed.FindStringSubmatch(name); unit == "" && m != nil {
+		unit, certain = m[1], true // it is refused if it is none
+	}
+	if normalizeName(name) == normalizeName(r.Variable) && !bracketed.MatchString(name) {
+		unit = ""
+	}
+
+	where, row := "the column "+r.quotedName(r.value), r.table.Header
+	for _, title := range slices.Backward(r.titles) {
+		if unit != "" {
+			break
+		}
+		where, row = "the table", title
+		unit, certain = r.unitIn(cmp.Or(reversed(textsOf(title[:min(len(title), r.value+1)]))...)) // a heading spans the columns to its right
+		certain = certain && title[0].Record == r.table.Header[0].Record-1 && len(title) >= len(r.table.Header)
+		if unit == "" {
+			unit, _ = r.unitIn(strings.Join(textsOf(title), " "))
+		}
+	}
+
+	switch same, _ := units.Convert(1, unit, r.VariableUnit); {
+	case unit == "":
+		r.note("The file names no unit, so its numbers are taken as " + r.VariableUnit + ".")
+	case certain || same == 1:
+		r.Unit = unit
+	case !units.Compatible(unit, r.VariableUnit):
+		r.ask(invalidRow(row, "%s names %s, which cannot be converted to the variable's %s: if that is not the unit of the numbers, give it with --unit", where, unit, r.VariableUnit))
+	default:
+		r.ask(invalidRow(row, "%s may be in %s, and the variable is in %s: give the unit of the numbers with --unit", where, unit, r.VariableUnit))
+	}
+}
+
+func reversed(texts []string) []string {
+	slices.Reverse(texts)
+	return texts
+}
+
+// unitIn returns the unit that a name has anywhere, as in "Energy_Wh", "kWh.mean" or "Use (in kWh) - total".
+// certain is false if it could also be an ordinary word, as in "Phase W", or if the name has several.
+func (r *reader) unitIn(name string) (unit string, certain bool) {
+	var fitting, others []string
+	tokens := nameToken.FindAllString(unitWords.Replace(name), -1)
+	for i, token := range tokens {
+		found := cmp.Or(spelledUnit(token), spelledUnit(token[strings.LastIndex(token, "/")+1:]))
+		if m := camelSuffix.FindStringSubmatch(token); found == "" && m != nil {
+			found = spelledUnit(m[1])
+		}
+
+		isWord := utf8.RuneCountInString(found) == 1 || found == "min"
+		isMarked := i > 0 && tokens[i-1] == "in" || strings.Contains(name, "("+token+")") || strings.Contains(name, "["+token+"]")
+		isOfMeters := units.Compatible(found, "Wh") || units.Compatible(found, "W") || units.Compatible(found, "m³")
+		switch {
+		case found == "":
+		case units.Compatible(found, r.VariableUnit):
+			fitting = append(fitting, found)
+			certain = !isWord || isMarked
+		case !isWord && (isOfMeters || i == len(tokens)-1):
+			others = append(others, found)
+		}
+	}
+	if fitting = slices.Compact(fitting); len(fitting) > 0 {
+		return fitting[0], certain && len(fitting) == 1 && len(others) == 0
+	}
+	return cmp.Or(others...), false
+}
+
+// convert applies a row's factor to a number, and converts it to the variable's unit.
+func (r *reader) convert(row []model.Cell, value model.Value) (model.Value, error) {
+	if value.Type() != model.TypeFloat64 && value.Type() != model.TypeInt64 {
+		return value, nil
+	}
+	unit := r.Unit
+	if r.unit >= 0 {
+		unit = row[r.unit].Text
+		if unit != "" && unit != "-" {
+			r.firstUnit = cmp.Or(r.firstUnit, unit)
+		}
+		if r.VariableUnit == "" && unit != "" && unit != r.firstUnit {
+			return value, invalidRow(row, "the unit changes from %.20q to %.20q, and the variable has none to convert to: give --unit to take the numbers as they are", r.firstUnit, unit)
+		}
+	}
+	if unit == "" || unit == "-" || r.VariableUnit == "" {
+		unit = r.VariableUnit
+	}
+	if unit == r.VariableUnit && r.factor < 0 && value.Type() == r.Type {
+		return value, nil
+	}
+
+	n := value.Float64() + float64(value.Int64())
+	if r.factor >= 0 {
+		factor, err := r.table.Value(model.TypeFloat64, r.factor, row[r.factor].Text)
+		if err != nil || factor.IsNone() {
+			return value, invalidRow(row, "the factor %.20q is not a number (see --ignore)", row[r.factor].Text)
+		}
+		n *= factor.Float64()
+	}
+	n, ok := units.Convert(n, cmp.Or(spelledUnit(unit), unit), cmp.Or(spelledUnit(r.VariableUnit), r.VariableUnit))
+	if !ok {
+		return value, invalidRow(row, "the file's unit %.20q cannot be converted to the variable's, %q: if that is not the unit of the numbers, give it with --unit", unit, r.VariableUnit)
+	}
+	if unit != r.VariableUnit {
+		r.note("Values are converted from " + unit + " to " + r.VariableUnit + ".")
+	}
+
+	if r.Type == model.TypeFloat64 {
+		return model.Float64(n), nil
+	}
+	if math.Abs(n-math.Round(n)) > 1e-6 || max(math.Abs(n), math.Abs(float64(value.Int64()))) >= 1<<53 {
+		return value, invalidRow(row, "%s %s is not a whole number of %s that can be stored exactly", value, unit, r.VariableUnit)
+	}
+	return model.Int64(int64(math.Round(n))), nil
+}
