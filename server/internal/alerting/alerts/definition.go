@@ -180,7 +180,7 @@ func (s *spec) parseTexts(get func(string) model.Value) error {
 	}
 	s.basis = lifecycle.Digest(fmt.Sprintf("%q", []any{when, get(settingClear).Text(), query, s.missingFor.String(), get(series.SettingBaseline).String(), get("tolerance").String()}))
 	isDeviceDown := when == builtin.Definitions[builtin.DeviceDown][settingWhen].Text() // as a tenant has it
-	if s.builtin == "" && !isDeviceDown { // built-in conditions would tell a reader nothing
+	if s.builtin == "" && !isDeviceDown {                                               // built-in conditions would tell a reader nothing
 		s.limit = lifecycle.Shorten(cmp.Or(when, query), lifecycle.MaxValueBytes)
 	}
 	if s.onUnchanged {
