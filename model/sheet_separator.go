@@ -70,10 +70,11 @@ func chooseSeparator(sample string, wanted []string) (byte, error) {
 	best := all[0]
 	for _, other := range all[1:] {
 		isTextual := other.separator == ',' && !separatingComma.MatchString(sample)
+		isPlausible := other.isRegular(best) && best.isRegular(other) && !isTextual
 		switch {
 		case other.hasHeaderAbove(best.first):
 			best = other
-		case other.isRegular(best) && best.isRegular(other) && !isTextual && best.separator != '\t':
+		case isPlausible && best.separator != '\t':
 			return 0, &SheetError{Line: best.first, Column: 1, Detail: fmt.Sprintf(
 				"both %q and %q separate the cells: add a first line that names the right one, like sep=%c", best.separator, other.separator, best.separator)}
 		}

@@ -24,7 +24,7 @@ func splitRecords(text string, separator byte, limit int) (records [][]Cell, tru
 		var row []Cell
 		var malformed *csv.ParseError
 		switch {
-		case err == io.EOF:
+		case errors.Is(err, io.EOF):
 			return records, false, nil
 		case len(fields) > limit:
 			return records, true, nil

@@ -74,7 +74,12 @@ func TestStalledTableLeavesTheRest(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error)
 	go func() { ended <- m.Run(ctx) }()
-	defer func() { cancel(); <-ended }()
+	defer func() {
+		cancel()
+		if err := <-ended; err != nil {
+			t.Error(err)
+		}
+	}()
 	given := devices.Settings{"address": model.String(a.address()), "profile": model.String("sample"), "timeout": model.Duration(time.Second)}
 	if err := m.Reconcile([]devices.Spec{{ID: running.ID, Path: model.MustPath("/devices/test"), Kind: Kind, Settings: given}}); err != nil {
 		t.Fatal(err)

@@ -290,7 +290,8 @@ func (r *reader) findFactor() error {
 
 	// The decimal comma of a value would have put its fraction there.
 	next := r.value + 1
-	if r.table.Separator == ',' && next < len(r.table.Header) && r.table.Header[next].Text == "" && r.table.Header[r.value].Text != "" {
+	isLastNamed := next < len(r.table.Header) && r.table.Header[next].Text == "" && r.table.Header[r.value].Text != ""
+	if r.table.Separator == ',' && isLastNamed {
 		if len(r.unassignedColumns(func(i int) bool { return i == next && isNumber(r.firstFilledCell(i)) })) > 0 {
 			r.ask(invalidRow(r.table.Header, "column %d has numbers and no name. If they are not the decimals of the values, give --ignore %d", next+1, next+1))
 		}

@@ -179,7 +179,9 @@ func (r *reader) resolveDuplicates() error {
 	unique := r.Samples[:1]
 	mayRepeatHour := false
 	for _, s := range r.Samples[1:] {
-		switch last := &unique[len(unique)-1]; {
+		last := &unique[len(unique)-1]
+		oneIsGap := s.Wire.GetQuality() == gap || last.Wire.GetQuality() == gap
+		switch {
 		case !s.at.Equal(last.at), proto.Equal(s.Wire, last.Wire): // the node skips and counts an exact repeat
 			unique = append(unique, s)
 		case r.zoneUnknown && s.at.Weekday() == time.Sunday && s.at.Hour() < 4:
@@ -187,7 +189,7 @@ func (r *reader) resolveDuplicates() error {
 				r.ask(invalid.Input("", "line %d: its time is listed twice, as when the clocks go back: if the order of the rows does not settle that, add --repeated-hour both", s.line))
 			}
 			mayRepeatHour = true
-		case r.Duplicates == "" && (s.Wire.GetQuality() == gap || last.Wire.GetQuality() == gap) && r.Empty == "":
+		case r.Duplicates == "" && oneIsGap && r.Empty == "":
 			return invalid.Input("", "line %d: it has the time of line %d, and only one of them has a value: give --empty skip, or --duplicates first or last", s.line, last.line)
 		case r.Duplicates == "":
 			return invalid.Input("", "line %d: it has the time of line %d, and another value or quality. If they are different variables, give --tag-column and --tag; "+

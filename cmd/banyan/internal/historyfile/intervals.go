@@ -197,7 +197,8 @@ func endDaysAtMidnight(stamps []stamp) (moved bool) {
 	for i := 2; i < len(stamps); i++ {
 		s, last, before := &stamps[i], stamps[i-1], stamps[i-2]
 		isSameDay := s.instant.IsZero() && s.date == last.date && s.date == before.date
-		if isSameDay && s.clock == 0 && last.clock >= 18*time.Hour && before.clock < last.clock {
+		followsEvening := last.clock >= 18*time.Hour && before.clock < last.clock
+		if isSameDay && s.clock == 0 && followsEvening {
 			s.clock, moved = 24*time.Hour, true
 		}
 	}

@@ -123,7 +123,8 @@ func (r *reader) checkStatuses() error {
 	for _, row := range r.rows {
 		text := row[r.quality].Text
 		_, isCode := qualityCode(text)
-		if text == "" || isCode || row[r.value].Text == "" || r.levelOf(text) != "" {
+		isEmpty := text == "" || row[r.value].Text == ""
+		if isEmpty || isCode || r.levelOf(text) != "" {
 			continue
 		}
 		if first == nil {

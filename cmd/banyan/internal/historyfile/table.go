@@ -141,10 +141,12 @@ func distinctCells(row []model.Cell) int {
 // A table without a header gets one without names.
 func (r *reader) readHeader(above, body [][]model.Cell) {
 	at := len(above) - 1
-	for at >= 0 && filled(above[at]) == 1 && above[at][0].Text != "" && len(body[0]) > 1 { // a title or a remark
+	isRemark := func(row []model.Cell) bool { return filled(row) == 1 && row[0].Text != "" }
+	for at >= 0 && isRemark(above[at]) && len(body[0]) > 1 {
 		at--
 	}
-	if at > 0 && isUnitRow(above[at], above[at-1], r.key) && filled(above[at-1]) > 1 && !isAccountLineAbove(above[at-1], above[at]) {
+	hasNamesAbove := at > 0 && filled(above[at-1]) > 1 && !isAccountLineAbove(above[at-1], above[at])
+	if hasNamesAbove && isUnitRow(above[at], above[at-1], r.key) {
 		r.unitRow = above[at]
 		at--
 	}
