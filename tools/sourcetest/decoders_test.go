@@ -32,6 +32,7 @@ var unfuzzed = map[string]string{
 	"cmd/banyan/internal/cli.ReadProfile":            "reads a file that the program wrote itself, with encoding/json",
 	"cmd/banyan/internal/cli.decodeHTTPError":        "leaves all decoding to encoding/json",
 	"cmd/banyan/internal/admin.readSecrets":          "takes the whole text of a file as a secret",
+	"cmd/banyan/internal/timeseries.readImport":      "reads a file as bytes; historyfile.FuzzHistoryFile has what becomes of them",
 	"access.ParseSnapshot":                           "calls ParseRestriction, which is fuzzed",
 	"cmd/banyan/internal/admin.readKeyFile":          "reads a file as text for backup.ParseKey",
 	"cmd/banyan/internal/contexts.readSecretsFile":   "reads a file for settingsfile.ReadSecrets, which is fuzzed",
