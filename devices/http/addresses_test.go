@@ -1,46 +1,61 @@
 package http
 
 import (
-	"errors"
+	"net"
+	"net/http"
 	"net/netip"
+	"net/url"
+	"slices"
 	"testing"
+
+	"banyan/internal/net/egress"
+	"banyan/internal/net/httpclient"
 )
 
 func TestAddressThatRefusesBesideOneThatWorksIsDead(t *testing.T) {
-	const first, second, six = "192.0.2.1:80", "192.0.2.2:80", "[2001:db8::1]:80"
-	dead := deadAddresses{}
-	poll := func(want string, attempts ...string) { // the last attempt succeeds
-		t.Helper()
-		p := &phases{}
-		trace := p.trace("shop:80")
-		for i, address := range attempts {
-			trace.ConnectStart("tcp", address)
-			if i < len(attempts)-1 {
-				trace.ConnectDone("tcp", address, errors.New("refused"))
-			} else {
-				trace.ConnectDone("tcp", address, nil)
-			}
-		}
-		dead.update(p.connected)
-		if dead.String() != want {
-			t.Errorf("after %v, %q are dead, want %q", attempts, dead, want)
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	works := netip.MustParseAddrPort(l.Addr().String())
+	at := func(ip string) netip.AddrPort { return netip.AddrPortFrom(netip.MustParseAddr(ip), works.Port()) }
+	refuses := at("127.0.0.2")
+
+	for name, c := range map[string]struct {
+		addresses []netip.AddrPort
+		dead      []string
+	}{
+		"first":              {[]netip.AddrPort{refuses, works}, []string{refuses.String()}},
+		"second":             {[]netip.AddrPort{works, refuses}, []string{refuses.String()}},
+		"another IP version": {[]netip.AddrPort{at("::1"), works}, nil},
+		"none works":         {[]netip.AddrPort{refuses, at("127.0.0.3")}, nil},
+	} {
+		if got := deadAmong(t.Context(), c.addresses); !slices.Equal(got, c.dead) {
+			t.Errorf("%s: %v are dead, want %v", name, got, c.dead)
 		}
 	}
+}
 
-	poll("", six, first)
-	poll(first, first, second)
-	poll(first, second)
-	poll(first)
-	poll("", first)
-
-	poll(first, first, second)
-	for range untriedPolls {
-		poll(first, second)
+func TestAddressOutsideTheAllowListIsNotProbed(t *testing.T) {
+	list, err := egress.Parse("127.0.0.1")
+	if err != nil {
+		t.Fatal(err)
 	}
-	poll("", second)
+	for endpoint, want := range map[string]int{"127.0.0.1:80": 1, "127.0.0.2:80": 0} {
+		if got, err := lookUp(egress.With(t.Context(), list), endpoint); len(got) != want || err != nil {
+			t.Errorf("%s: got %v, %v", endpoint, got, err)
+		}
+	}
+}
 
-	dead.update(map[netip.AddrPort]bool{netip.MustParseAddrPort(first): false})
-	if len(dead) > 0 {
-		t.Errorf("a site that is down has the dead addresses %v", dead)
+func TestSiteBehindAProxyIsNotProbed(t *testing.T) {
+	request := &http.Request{URL: &url.URL{Scheme: "https", Host: "shop.test"}}
+	for want, proxy := range []httpclient.Proxy{http.ProxyURL(&url.URL{Host: "proxy.test"}), httpclient.Direct} {
+		x := exchange{device: &device{options: options{proxy: proxy}}}
+		x.noteName(request)
+		if len(x.names) != want {
+			t.Errorf("the names are %v, want %d", x.names, want)
+		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"net/http/cookiejar"
 	"net/http/httptrace"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -27,6 +28,8 @@ type exchange struct {
 	device        *device
 	cookies       *cookiejar.Jar // cookies of this poll only, so that every poll is a first visit
 	authorization string         // answer to a digest challenge, for the next request
+
+	names []string // the endpoints that were reached by name and without a proxy
 
 	phases       phases
 	latency      time.Duration
@@ -129,6 +132,7 @@ func (x *exchange) send(ctx context.Context, target *url.URL, method, body strin
 		return nil, nil, err
 	}
 	x.answered = true
+	x.noteName(request)
 	x.status = response.StatusCode
 	x.protocol = response.Proto
 	x.finalURL = displayURL(target)
@@ -142,6 +146,15 @@ func (x *exchange) send(ctx context.Context, target *url.URL, method, body strin
 		x.phases.setCertificate(x.device.connCertificate) // on a reused connection, the certificate from an earlier poll
 	}
 	return response, done, nil
+}
+
+// noteName adds a request's endpoint to names, unless it is an IP address or a proxy resolves it.
+func (x *exchange) noteName(request *http.Request) {
+	proxy, _ := x.device.options.proxy(request) // the request would have failed
+	isName := net.ParseIP(request.URL.Hostname()) == nil
+	if endpoint := endpointOf(request.URL); isName && proxy == nil && !slices.Contains(x.names, endpoint) {
+		x.names = append(x.names, endpoint)
+	}
 }
 
 // redirectTarget returns the target of a redirect that is to be followed, or nil.

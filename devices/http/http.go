@@ -45,7 +45,7 @@ func (d Driver) Open(settings devices.Settings) (devices.Device, error) {
 	if err != nil {
 		return nil, err
 	}
-	dev := &device{FixedChecks: checks, options: o, shape: schema, dead: deadAddresses{}}
+	dev := &device{FixedChecks: checks, options: o, shape: schema}
 	if name := settings[devices.SettingProfile].Text(); name != "" {
 		if err := dev.useProfile(d.Profiles, name); err != nil {
 			return nil, err
@@ -69,7 +69,7 @@ type device struct {
 	values  *mapping.Snapshot // nil without a profile
 
 	mu              sync.Mutex // held during a poll; guards what is below
-	dead            deadAddresses
+	addresses       addressProbe
 	connection      *http.Transport
 	connCertificate devices.Certificate // the certificate of the keep-alive connection
 
@@ -84,6 +84,9 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	err := x.run(ctx)
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return ctx.Err()
+	}
+	if err == nil {
+		d.addresses.start(ctx, x.names)
 	}
 	var problem string
 	if err == nil {
@@ -170,8 +173,9 @@ func (x *exchange) updates(all bool) []devices.Update {
 	add(variableRedirects, x.answered, model.Int64(int64(x.redirects)))
 	add(variableFinalURL, x.answered, model.String(x.finalURL))
 	add(variableRedirectHost, x.answered, model.String(x.redirectHost))
-	x.device.dead.update(p.connected)
-	add(variableDeadAddresses, x.answered, model.String(x.device.dead.String()))
+	if dead := x.device.addresses.dead.Load(); dead != nil { // "none" before the first probe would end an alert at a restart
+		add(variableDeadAddresses, x.answered, model.String(*dead))
+	}
 	add(variableServerAddress, p.server != "", model.String(p.server))
 	if all || certificate.Leaf != nil {
 		batch = append(batch, devices.CertificateUpdates(firstCertificate, certificate, now)...)
@@ -190,10 +194,11 @@ func (d *device) Write(context.Context, int, model.Value, devices.Publisher) err
 	return model.Errorf(model.KindUnsupported, "an http device has no writable variable")
 }
 
-// Close ends the connection that may have been kept.
+// Close ends the probe of addresses, and the connection that may have been kept.
 func (d *device) Close() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	d.addresses.stop()
 	if d.connection != nil {
 		d.connection.CloseIdleConnections()
 		d.connection = nil

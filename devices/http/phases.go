@@ -1,12 +1,9 @@
 package http
 
 import (
-	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"net/http/httptrace"
-	"net/netip"
 	"sync"
 	"time"
 
@@ -30,7 +27,6 @@ type phases struct {
 	requestSent time.Time
 	firstByteAt time.Time
 	server      string
-	connected   map[netip.AddrPort]bool // the outcome of each connection attempt
 
 	certificate   devices.Certificate // certificate of the last server that presented one
 	firstToExpire *x509.Certificate   // among the chains of all servers
@@ -59,9 +55,6 @@ func (p *phases) trace(host string) *httptrace.ClientTrace {
 	p.phase = "connecting to " + host
 	p.dialling = map[string]time.Time{}
 	p.firstByteAt = time.Time{}
-	if p.connected == nil {
-		p.connected = map[netip.AddrPort]bool{}
-	}
 	p.mu.Unlock()
 	note := func(what func(now time.Time)) {
 		now := time.Now()
@@ -77,9 +70,6 @@ func (p *phases) trace(host string) *httptrace.ClientTrace {
 		},
 		ConnectDone: func(_, address string, err error) {
 			note(func(now time.Time) {
-				if at, malformed := netip.ParseAddrPort(address); malformed == nil && !errors.Is(err, context.Canceled) {
-					p.connected[at] = err == nil
-				}
 				if err == nil {
 					p.connect = p.connect + now.Sub(p.dialling[address])
 					p.server = address
