@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -35,6 +36,7 @@ type Agent struct {
 	objects atomic.Pointer[[]Object]
 	delay   atomic.Int64
 	silent  atomic.Bool
+	stalled atomic.Pointer[string] // an encoded OID
 
 	requests, values atomic.Uint64
 }
@@ -78,6 +80,20 @@ func (a *Agent) SetObjects(objects []Object) {
 // SetDelay makes the agent take this long, in real time, for each response.
 func (a *Agent) SetDelay(d time.Duration) { a.delay.Store(int64(d)) }
 
+// SetStalled leaves requests for anything below an OID unanswered, as a hung subagent does. "" ends that.
+func (a *Agent) SetStalled(oid string) {
+	if oid == "" {
+		a.stalled.Store(nil)
+		return
+	}
+	a.stalled.Store(new(mustOID(oid)))
+}
+
+func (a *Agent) stalls(q request) bool {
+	oid := a.stalled.Load()
+	return oid != nil && slices.ContainsFunc(q.names, func(name string) bool { return strings.HasPrefix(name, *oid) })
+}
+
 // Served counts the requests answered so far, and the values in their responses.
 func (a *Agent) Served() (requests, values uint64) { return a.requests.Load(), a.values.Load() }
 
@@ -93,7 +109,7 @@ func (a *Agent) serve() {
 			return
 		}
 		q, ok := parseRequest(buffer[:n])
-		if !ok || string(q.community) != a.cfg.Community || a.silent.Load() {
+		if !ok || string(q.community) != a.cfg.Community || a.silent.Load() || a.stalls(q) {
 			continue
 		}
 		if delay := a.delay.Load(); delay > 0 {
