@@ -420,7 +420,8 @@ func (o *outsider) worksOnIncident(alert any) {
 }
 
 // TestOutsiderDoesEveryTask does every task in the README using only the served OpenAPI document, and
-// uses every operation in it.
+// uses every operation in it. Those with a server of their own are left to
+// TestOtherRoutesAnswerAsDescribed.
 func TestOutsiderDoesEveryTask(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
@@ -488,7 +489,7 @@ func TestOutsiderDoesEveryTask(t *testing.T) {
 	}
 	for path, item := range o.document["paths"].(map[string]any) {
 		for method, operation := range item.(map[string]any) {
-			if id := member(operation, "operationId").(string); !o.used[id] {
+			if id := member(operation, "operationId").(string); !o.used[id] && member(operation, "servers") == nil {
 				t.Errorf("%s (%s %s) was not tried", id, method, path)
 			}
 		}

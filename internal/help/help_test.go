@@ -97,6 +97,23 @@ func TestEveryLinkResolves(t *testing.T) {
 	}
 }
 
+func TestLinksOfTheOpenAPIDocumentResolve(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	document, err := os.ReadFile("../rest/openapi.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	links := regexp.MustCompile(`/help/[\w/#-]+`).FindAllString(string(document), -1)
+	if len(links) == 0 {
+		t.Fatal("the document has no link to the manual")
+	}
+	visited := visitor{}
+	for _, link := range links {
+		visited.check(t, "the OpenAPI document", resolve(t, "/", link))
+	}
+}
+
 func TestRendering(t *testing.T) {
 	t.Parallel()
 	for source, want := range map[string]string{

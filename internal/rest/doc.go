@@ -2,9 +2,9 @@
 // neither gRPC nor Banyan's JSON methods.
 //
 // It owns the URLs, the request and response bodies, error responses, server-sent events, and the
-// OpenAPI document, which is generated from the handlers' types. It does not check access or touch
-// the tree: each operation is converted to the equivalent RPC and passed to the same handlers
-// (Core), which decide what a caller may see.
+// OpenAPI document, which is generated from the handlers' types and other_routes.yaml. It does not
+// check access or touch the tree: each operation is converted to the equivalent RPC and passed to
+// the same handlers (Core), which decide what a caller may see.
 //
 // # Guarantees
 //

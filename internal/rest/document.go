@@ -17,7 +17,10 @@ import (
 const Version = "1.0.0"
 
 const aboutAPI = `One tree of contexts over many nodes, as resources. A context has settings (configuration), variables (observed values) and functions.
-The same features are also available as gRPC and as JSON methods.
+Most operations are also available as gRPC and as JSON methods; /help/reference/api says what each interface lacks.
+
+**Routes with a server of their own**, such as /metrics and the Prometheus API, start at the root instead of /api/v1. Each links to the
+manual, which has its fields and its errors. What follows about edits, idempotency and errors applies to the other operations.
 
 **Authentication.** Send the header Authorization: Bearer TOKEN, with a session token (openSession) or an API token (a user's function
 create_token). Operations that do not list this requirement are public.
@@ -93,6 +96,9 @@ func (h *Handler) buildDocument() *document {
 	d := &h.document
 	d.once.Do(func() {
 		allowNewFields(h.api.OpenAPI().Components.Schemas.Map())
+		if d.err = addOtherRoutes(h.api.OpenAPI()); d.err != nil {
+			return
+		}
 		var compact []byte
 		if compact, d.err = json.Marshal(h.api.OpenAPI()); d.err != nil {
 			return
@@ -122,6 +128,14 @@ func (h *Handler) JSON() ([]byte, error) { d := h.buildDocument(); return d.json
 
 // YAML returns the OpenAPI document as YAML.
 func (h *Handler) YAML() ([]byte, error) { d := h.buildDocument(); return d.yaml, d.err }
+
+// ClientDocument returns the OpenAPI document as YAML, with only the operations of this package. The
+// supplied clients are generated from it, because they send every request below Prefix.
+func ClientDocument() ([]byte, error) {
+	own := New(Config{}).api.OpenAPI()
+	allowNewFields(own.Components.Schemas.Map())
+	return own.YAML()
+}
 
 // serveDocument serves the OpenAPI document. It is public, because it contains no data of the node.
 func (h *Handler) serveDocument() {

@@ -16,7 +16,7 @@ type described struct {
 		OperationID, Summary, Description string
 		Parameters                        []struct{ Name, In, Description string }
 		Responses                         map[string]any
-		Security                          []any
+		Security, Servers                 []any
 	}
 	Components struct{ Schemas map[string]any }
 }
@@ -38,10 +38,15 @@ func describe(t *testing.T, h *Handler) described {
 // OpenAPI document all list the same routes.
 func TestEveryRouteIsDeclaredAndDescribed(t *testing.T) {
 	d := describe(t, New(Config{}))
-	served := []string{"GET " + Prefix + "/openapi.json", "GET " + Prefix + "/openapi.yaml"}
+	var served []string
 	for path, methods := range d.Paths {
 		for method, op := range methods {
-			served = append(served, strings.ToUpper(method)+" "+Prefix+path)
+			switch {
+			case op.Servers == nil:
+				served = append(served, strings.ToUpper(method)+" "+Prefix+path)
+			case strings.HasPrefix(path, Prefix):
+				served = append(served, strings.ToUpper(method)+" "+path)
+			}
 			if op.OperationID == "" || op.Summary == "" || op.Description == "" {
 				t.Errorf("%s %s is not described: %+v", method, path, op)
 			}
@@ -56,7 +61,7 @@ func TestEveryRouteIsDeclaredAndDescribed(t *testing.T) {
 				t.Errorf("%s does not have the parameter of its URL %s", op.OperationID, path)
 			}
 			for _, status := range []string{"429", "500"} {
-				if op.Responses[status] == nil {
+				if op.Responses[status] == nil && op.Responses["default"] == nil {
 					t.Errorf("%s does not say when it answers %s", op.OperationID, status)
 				}
 			}
@@ -70,6 +75,19 @@ func TestEveryRouteIsDeclaredAndDescribed(t *testing.T) {
 	}
 	if d.OpenAPI != "3.1.0" || len(d.Components.Schemas) < 10 {
 		t.Errorf("%s, %d schemas", d.OpenAPI, len(d.Components.Schemas))
+	}
+}
+
+// TestClientsGetOnlyOwnOperations checks that no client is generated with a route that it would
+// request at the wrong URL.
+func TestClientsGetOnlyOwnOperations(t *testing.T) {
+	document, err := ClientDocument()
+	if err != nil {
+		t.Fatal(err)
+	}
+	const documentRoutes = 2
+	if got, want := strings.Count(string(document), "operationId:"), len(Routes)-documentRoutes; got != want {
+		t.Errorf("%d operations, want %d", got, want)
 	}
 }
 

@@ -4708,6 +4708,10 @@ components:
         - sessions
       type: object
   securitySchemes:
+    basic:
+      description: "An API token as the password, with any user name. These routes also take the header Authorization: Token TOKEN."
+      scheme: basic
+      type: http
     token:
       description: A session token or an API token.
       scheme: bearer
@@ -4715,7 +4719,10 @@ components:
 info:
   description: |-
     One tree of contexts over many nodes, as resources. A context has settings (configuration), variables (observed values) and functions.
-    The same features are also available as gRPC and as JSON methods.
+    Most operations are also available as gRPC and as JSON methods; /help/reference/api says what each interface lacks.
+
+    **Routes with a server of their own**, such as /metrics and the Prometheus API, start at the root instead of /api/v1. Each links to the
+    manual, which has its fields and its errors. What follows about edits, idempotency and errors applies to the other operations.
 
     **Authentication.** Send the header Authorization: Bearer TOKEN, with a session token (openSession) or an API token (a user's function
     create_token). Operations that do not list this requirement are public.
@@ -5215,6 +5222,174 @@ paths:
       summary: Explain who was notified of an alert, or why not
       tags:
         - alerts
+  /api/v1/openapi.json:
+    get:
+      description: It contains no data of the node.
+      externalDocs:
+        url: /help/reference/api
+      operationId: getDocumentJSON
+      responses:
+        "200":
+          content:
+            application/openapi+json: {}
+          description: The document.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security: []
+      servers:
+        - url: /
+      summary: Read this document as JSON
+      tags:
+        - node
+  /api/v1/openapi.yaml:
+    get:
+      description: It contains no data of the node.
+      externalDocs:
+        url: /help/reference/api
+      operationId: getDocumentYAML
+      responses:
+        "200":
+          content:
+            application/openapi+yaml: {}
+          description: The document.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security: []
+      servers:
+        - url: /
+      summary: Read this document as YAML
+      tags:
+        - node
+  /api/v2/write:
+    post:
+      description: The body may be compressed with gzip.
+      externalDocs:
+        url: /help/reference/senders#influxdb-line-protocol
+      operationId: writeInflux2
+      parameters:
+        - description: The name of a metrics receiver.
+          in: query
+          name: bucket
+          schema:
+            type: string
+        - description: The unit of the times.
+          in: query
+          name: precision
+          schema:
+            type: string
+        - description: The metrics receiver, by default /metrics/default. The header Banyan-Path can replace it.
+          in: query
+          name: path
+          schema:
+            type: string
+      requestBody:
+        content:
+          text/plain:
+            example: cpu,host=web usage_idle=97
+            schema:
+              type: string
+        required: true
+      responses:
+        "204":
+          description: The samples are on disk. A Warning header counts the fields that were left out.
+        "400":
+          description: The request, or a part of it, is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "403":
+          description: The caller lacks the right.
+        "404":
+          description: The destination does not exist, or is hidden from the caller.
+        "413":
+          description: The body is too large.
+        "429":
+          description: A limit was reached. Try again later.
+        "503":
+          description: The node cannot store it now. Send it again.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: Send line protocol as to InfluxDB 2
+      tags:
+        - senders
+  /backup:
+    get:
+      description: It needs the right administer on /system, and is audited.
+      externalDocs:
+        url: /help/reference/operations#backup
+      operationId: downloadBackup
+      parameters:
+        - description: Leave out events and history.
+          in: query
+          name: settings_only
+          schema:
+            type: boolean
+        - description: Include events. It overrides settings_only.
+          in: query
+          name: events
+          schema:
+            type: boolean
+        - description: Include history. It overrides settings_only.
+          in: query
+          name: history
+          schema:
+            type: boolean
+      responses:
+        "200":
+          content:
+            application/octet-stream: {}
+          description: The file. The header Repr-Digest has its SHA-256.
+        "401":
+          description: The token is missing, invalid or expired.
+        "403":
+          description: The caller lacks the right.
+        "422":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The node has no recovery key.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      servers:
+        - url: /
+      summary: Download a backup
+      tags:
+        - operations
+  /backup/revocations:
+    get:
+      description: It needs the right administer on /system, and is audited.
+      externalDocs:
+        url: /help/reference/operations#revocations
+      operationId: downloadRevocations
+      responses:
+        "200":
+          content:
+            application/octet-stream: {}
+          description: The file. The header Repr-Digest has its SHA-256.
+        "401":
+          description: The token is missing, invalid or expired.
+        "403":
+          description: The caller lacks the right.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      servers:
+        - url: /
+      summary: Download the record of revocations
+      tags:
+        - operations
   /changes:
     delete:
       description: Deletes this node's own changes, which then cannot be undone. It needs administer on /system and on their contexts.
@@ -5491,6 +5666,32 @@ paths:
       summary: List the children of a path
       tags:
         - contexts
+  /console/tickets:
+    post:
+      description: It needs a session's token. The link /#ticket=TICKET then signs a browser in, once.
+      externalDocs:
+        url: /help/reference/console#sessions-and-security
+      operationId: issueTicket
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The ticket, and when it expires.
+        "401":
+          description: The token is missing, invalid or expired.
+        "403":
+          description: The caller lacks the right.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      servers:
+        - url: /
+      summary: Hand a session to a browser
+      tags:
+        - session
   /contexts:
     post:
       description: The node that owns the path creates it. Requires the configure right there, and each setting's declared right.
@@ -6168,6 +6369,67 @@ paths:
       summary: Find the holes in monitoring
       tags:
         - node
+  /debug/pprof/{name}:
+    get:
+      description: It needs the right administer on /system, and is audited.
+      externalDocs:
+        url: /help/reference/operations#runtime-profiles
+      operationId: downloadProfile
+      parameters:
+        - description: The first four are recordings, and the others snapshots. The one named profile is of the CPU.
+          example: goroutine
+          in: path
+          name: name
+          required: true
+          schema:
+            enum:
+              - profile
+              - trace
+              - block
+              - mutex
+              - heap
+              - allocs
+              - goroutine
+              - threadcreate
+            type: string
+        - description: The length of a recording.
+          in: query
+          name: seconds
+          schema:
+            maximum: 300
+            minimum: 1
+            type: integer
+        - description: 1 or 2 for a snapshot as text.
+          in: query
+          name: debug
+          schema:
+            maximum: 2
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/octet-stream: {}
+          description: The file. The header Repr-Digest has its SHA-256.
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A parameter or the body is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "403":
+          description: The caller lacks the right.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      servers:
+        - url: /
+      summary: Download a runtime profile
+      tags:
+        - operations
   /edits:
     post:
       description: All edits are applied in one commit. If any is refused, none is applied, and the problem lists up to 20 refusals. Each edit is checked like a separate request, as if the earlier ones had been applied.
@@ -6966,6 +7228,60 @@ paths:
       summary: Hand a device over to another node
       tags:
         - contexts
+  /health:
+    get:
+      description: For clients that do so before they write.
+      externalDocs:
+        url: /help/reference/senders#influxdb-line-protocol
+      operationId: checkInflux
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The node can store.
+        "429":
+          description: A limit was reached. Try again later.
+        "503":
+          description: The node cannot store.
+        default:
+          description: Another error.
+      security: []
+      servers:
+        - url: /
+      summary: Check the connection as to InfluxDB 2
+      tags:
+        - senders
+  /healthz:
+    get:
+      description: For load balancers and outside monitors. It gives no details.
+      externalDocs:
+        url: /help/reference/operations#metrics
+      operationId: checkHealth
+      responses:
+        "200":
+          content:
+            text/plain:
+              schema:
+                type: string
+          description: The node can store.
+        "429":
+          description: A limit was reached. Try again later.
+        "503":
+          content:
+            text/plain:
+              schema:
+                type: string
+          description: The node cannot store.
+        default:
+          description: Another error.
+      security: []
+      servers:
+        - url: /
+      summary: Check the node's health
+      tags:
+        - operations
   /history/{address}:
     delete:
       description: For a variable that this node owns, with the right to configure its context. The range becomes a gap. The request is audited.
@@ -7805,6 +8121,32 @@ paths:
       summary: List the kinds of contexts with their settings
       tags:
         - contexts
+  /metrics:
+    get:
+      description: It needs the right view on /system.
+      externalDocs:
+        url: /help/reference/operations#metrics
+      operationId: getMetrics
+      responses:
+        "200":
+          content:
+            text/plain:
+              schema:
+                type: string
+          description: The metrics in the exposition format of Prometheus.
+        "401":
+          description: The token is missing, invalid or expired.
+        "403":
+          description: The caller lacks the right.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      servers:
+        - url: /
+      summary: Read the node's own metrics
+      tags:
+        - operations
   /moves:
     post:
       description: With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths, or administer on a site's mount. Settings that name the old path are rewritten if the caller may change them.
@@ -7961,6 +8303,1195 @@ paths:
       summary: Get information about this node
       tags:
         - node
+  /ping:
+    get:
+      description: For clients that do so before they write.
+      externalDocs:
+        url: /help/reference/senders#influxdb-line-protocol
+      operationId: pingInflux
+      responses:
+        "204":
+          description: The node answers.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security: []
+      servers:
+        - url: /
+      summary: Check the connection as to InfluxDB 1
+      tags:
+        - senders
+  /prometheus/api/v1/alerts:
+    get:
+      description: As in the Prometheus HTTP API.
+      externalDocs:
+        url: /help/reference/prometheus-rules#rules-and-alerts-in-grafana
+      operationId: listPrometheusAlerts
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: List pending and firing alerts
+      tags:
+        - prometheus
+    post:
+      description: As in the Prometheus HTTP API.
+      externalDocs:
+        url: /help/reference/prometheus-rules#rules-and-alerts-in-grafana
+      operationId: listPrometheusAlertsByPost
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: List pending and firing alerts
+      tags:
+        - prometheus
+  /prometheus/api/v1/format_query:
+    get:
+      description: As in the Prometheus HTTP API. With POST, the parameters may be sent as a form instead.
+      externalDocs:
+        url: /help/reference/history#grafana-and-promtool
+      operationId: formatQuery
+      parameters:
+        - description: A PromQL expression.
+          example: up
+          in: query
+          name: query
+          required: true
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: Format a PromQL expression
+      tags:
+        - prometheus
+    post:
+      description: As in the Prometheus HTTP API. With POST, the parameters may be sent as a form instead.
+      externalDocs:
+        url: /help/reference/history#grafana-and-promtool
+      operationId: formatQueryByPost
+      parameters:
+        - description: A PromQL expression.
+          example: up
+          in: query
+          name: query
+          required: true
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: Format a PromQL expression
+      tags:
+        - prometheus
+  /prometheus/api/v1/label/{name}/values:
+    get:
+      description: As in the Prometheus HTTP API. With POST, the parameters may be sent as a form instead.
+      externalDocs:
+        url: /help/reference/history#grafana-and-promtool
+      operationId: listLabelValues
+      parameters:
+        - description: The label.
+          example: job
+          in: path
+          name: name
+          required: true
+          schema:
+            type: string
+        - description: Series selectors.
+          example:
+            - up
+          in: query
+          name: match[]
+          schema:
+            items:
+              type: string
+            type: array
+        - description: RFC 3339 or Unix seconds.
+          example: "2026-01-01T00:00:00Z"
+          in: query
+          name: start
+          schema:
+            type: string
+        - description: RFC 3339 or Unix seconds.
+          example: "2026-01-01T01:00:00Z"
+          in: query
+          name: end
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: List the values of a label
+      tags:
+        - prometheus
+    post:
+      description: As in the Prometheus HTTP API. With POST, the parameters may be sent as a form instead.
+      externalDocs:
+        url: /help/reference/history#grafana-and-promtool
+      operationId: listLabelValuesByPost
+      parameters:
+        - description: The label.
+          example: job
+          in: path
+          name: name
+          required: true
+          schema:
+            type: string
+        - description: Series selectors.
+          example:
+            - up
+          in: query
+          name: match[]
+          schema:
+            items:
+              type: string
+            type: array
+        - description: RFC 3339 or Unix seconds.
+          example: "2026-01-01T00:00:00Z"
+          in: query
+          name: start
+          schema:
+            type: string
+        - description: RFC 3339 or Unix seconds.
+          example: "2026-01-01T01:00:00Z"
+          in: query
+          name: end
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: List the values of a label
+      tags:
+        - prometheus
+  /prometheus/api/v1/labels:
+    get:
+      description: As in the Prometheus HTTP API. With POST, the parameters may be sent as a form instead.
+      externalDocs:
+        url: /help/reference/history#grafana-and-promtool
+      operationId: listLabels
+      parameters:
+        - description: Series selectors.
+          example:
+            - up
+          in: query
+          name: match[]
+          schema:
+            items:
+              type: string
+            type: array
+        - description: RFC 3339 or Unix seconds.
+          example: "2026-01-01T00:00:00Z"
+          in: query
+          name: start
+          schema:
+            type: string
+        - description: RFC 3339 or Unix seconds.
+          example: "2026-01-01T01:00:00Z"
+          in: query
+          name: end
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: List the names of labels
+      tags:
+        - prometheus
+    post:
+      description: As in the Prometheus HTTP API. With POST, the parameters may be sent as a form instead.
+      externalDocs:
+        url: /help/reference/history#grafana-and-promtool
+      operationId: listLabelsByPost
+      parameters:
+        - description: Series selectors.
+          example:
+            - up
+          in: query
+          name: match[]
+          schema:
+            items:
+              type: string
+            type: array
+        - description: RFC 3339 or Unix seconds.
+          example: "2026-01-01T00:00:00Z"
+          in: query
+          name: start
+          schema:
+            type: string
+        - description: RFC 3339 or Unix seconds.
+          example: "2026-01-01T01:00:00Z"
+          in: query
+          name: end
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: List the names of labels
+      tags:
+        - prometheus
+  /prometheus/api/v1/metadata:
+    get:
+      description: As in the Prometheus HTTP API. With POST, the parameters may be sent as a form instead.
+      externalDocs:
+        url: /help/reference/history#grafana-and-promtool
+      operationId: listMetadata
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: List the metadata of metrics
+      tags:
+        - prometheus
+    post:
+      description: As in the Prometheus HTTP API. With POST, the parameters may be sent as a form instead.
+      externalDocs:
+        url: /help/reference/history#grafana-and-promtool
+      operationId: listMetadataByPost
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: List the metadata of metrics
+      tags:
+        - prometheus
+  /prometheus/api/v1/query:
+    get:
+      description: As in the Prometheus HTTP API. With POST, the parameters may be sent as a form instead.
+      externalDocs:
+        url: /help/reference/history#grafana-and-promtool
+      operationId: queryInstant
+      parameters:
+        - description: A PromQL expression.
+          example: up
+          in: query
+          name: query
+          required: true
+          schema:
+            type: string
+        - description: RFC 3339 or Unix seconds.
+          example: "2026-01-01T01:00:00Z"
+          in: query
+          name: time
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: Evaluate PromQL at one time
+      tags:
+        - prometheus
+    post:
+      description: As in the Prometheus HTTP API. With POST, the parameters may be sent as a form instead.
+      externalDocs:
+        url: /help/reference/history#grafana-and-promtool
+      operationId: queryInstantByPost
+      parameters:
+        - description: A PromQL expression.
+          example: up
+          in: query
+          name: query
+          required: true
+          schema:
+            type: string
+        - description: RFC 3339 or Unix seconds.
+          example: "2026-01-01T01:00:00Z"
+          in: query
+          name: time
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: Evaluate PromQL at one time
+      tags:
+        - prometheus
+  /prometheus/api/v1/query_exemplars:
+    get:
+      description: As in the Prometheus HTTP API. With POST, the parameters may be sent as a form instead.
+      externalDocs:
+        url: /help/reference/history#grafana-and-promtool
+      operationId: queryExemplars
+      parameters:
+        - description: A PromQL expression.
+          example: up
+          in: query
+          name: query
+          required: true
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: List exemplars, of which there are none
+      tags:
+        - prometheus
+    post:
+      description: As in the Prometheus HTTP API. With POST, the parameters may be sent as a form instead.
+      externalDocs:
+        url: /help/reference/history#grafana-and-promtool
+      operationId: queryExemplarsByPost
+      parameters:
+        - description: A PromQL expression.
+          example: up
+          in: query
+          name: query
+          required: true
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: List exemplars, of which there are none
+      tags:
+        - prometheus
+  /prometheus/api/v1/query_range:
+    get:
+      description: As in the Prometheus HTTP API. With POST, the parameters may be sent as a form instead.
+      externalDocs:
+        url: /help/reference/history#grafana-and-promtool
+      operationId: queryRange
+      parameters:
+        - description: A PromQL expression.
+          example: up
+          in: query
+          name: query
+          required: true
+          schema:
+            type: string
+        - description: RFC 3339 or Unix seconds.
+          example: "2026-01-01T00:00:00Z"
+          in: query
+          name: start
+          required: true
+          schema:
+            type: string
+        - description: RFC 3339 or Unix seconds.
+          example: "2026-01-01T01:00:00Z"
+          in: query
+          name: end
+          required: true
+          schema:
+            type: string
+        - description: A duration or seconds.
+          example: 1m
+          in: query
+          name: step
+          required: true
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: Evaluate PromQL over a range of time
+      tags:
+        - prometheus
+    post:
+      description: As in the Prometheus HTTP API. With POST, the parameters may be sent as a form instead.
+      externalDocs:
+        url: /help/reference/history#grafana-and-promtool
+      operationId: queryRangeByPost
+      parameters:
+        - description: A PromQL expression.
+          example: up
+          in: query
+          name: query
+          required: true
+          schema:
+            type: string
+        - description: RFC 3339 or Unix seconds.
+          example: "2026-01-01T00:00:00Z"
+          in: query
+          name: start
+          required: true
+          schema:
+            type: string
+        - description: RFC 3339 or Unix seconds.
+          example: "2026-01-01T01:00:00Z"
+          in: query
+          name: end
+          required: true
+          schema:
+            type: string
+        - description: A duration or seconds.
+          example: 1m
+          in: query
+          name: step
+          required: true
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: Evaluate PromQL over a range of time
+      tags:
+        - prometheus
+  /prometheus/api/v1/rules:
+    get:
+      description: As in the Prometheus HTTP API.
+      externalDocs:
+        url: /help/reference/prometheus-rules#rules-and-alerts-in-grafana
+      operationId: listPrometheusRules
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: List alerting and recording rules
+      tags:
+        - prometheus
+    post:
+      description: As in the Prometheus HTTP API.
+      externalDocs:
+        url: /help/reference/prometheus-rules#rules-and-alerts-in-grafana
+      operationId: listPrometheusRulesByPost
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: List alerting and recording rules
+      tags:
+        - prometheus
+  /prometheus/api/v1/series:
+    get:
+      description: As in the Prometheus HTTP API. With POST, the parameters may be sent as a form instead.
+      externalDocs:
+        url: /help/reference/history#grafana-and-promtool
+      operationId: listSeries
+      parameters:
+        - description: Series selectors.
+          example:
+            - up
+          in: query
+          name: match[]
+          required: true
+          schema:
+            items:
+              type: string
+            type: array
+        - description: RFC 3339 or Unix seconds.
+          example: "2026-01-01T00:00:00Z"
+          in: query
+          name: start
+          schema:
+            type: string
+        - description: RFC 3339 or Unix seconds.
+          example: "2026-01-01T01:00:00Z"
+          in: query
+          name: end
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: List series
+      tags:
+        - prometheus
+    post:
+      description: As in the Prometheus HTTP API. With POST, the parameters may be sent as a form instead.
+      externalDocs:
+        url: /help/reference/history#grafana-and-promtool
+      operationId: listSeriesByPost
+      parameters:
+        - description: Series selectors.
+          example:
+            - up
+          in: query
+          name: match[]
+          required: true
+          schema:
+            items:
+              type: string
+            type: array
+        - description: RFC 3339 or Unix seconds.
+          example: "2026-01-01T00:00:00Z"
+          in: query
+          name: start
+          schema:
+            type: string
+        - description: RFC 3339 or Unix seconds.
+          example: "2026-01-01T01:00:00Z"
+          in: query
+          name: end
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: List series
+      tags:
+        - prometheus
+  /prometheus/api/v1/status/buildinfo:
+    get:
+      description: As in the Prometheus HTTP API. With POST, the parameters may be sent as a form instead.
+      externalDocs:
+        url: /help/reference/history#grafana-and-promtool
+      operationId: getBuildInfo
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: Read the version that clients of Prometheus ask for
+      tags:
+        - prometheus
+    post:
+      description: As in the Prometheus HTTP API. With POST, the parameters may be sent as a form instead.
+      externalDocs:
+        url: /help/reference/history#grafana-and-promtool
+      operationId: getBuildInfoByPost
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: Read the version that clients of Prometheus ask for
+      tags:
+        - prometheus
+  /prometheus/api/v1/targets:
+    get:
+      description: As in the Prometheus HTTP API. With POST, the parameters may be sent as a form instead.
+      externalDocs:
+        url: /help/reference/history#grafana-and-promtool
+      operationId: listTargets
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: List scrape targets
+      tags:
+        - prometheus
+    post:
+      description: As in the Prometheus HTTP API. With POST, the parameters may be sent as a form instead.
+      externalDocs:
+        url: /help/reference/history#grafana-and-promtool
+      operationId: listTargetsByPost
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: A parameter is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: List scrape targets
+      tags:
+        - prometheus
+  /prometheus/api/v1/write:
+    post:
+      description: As in Remote-Write 1.0, compressed with snappy.
+      externalDocs:
+        url: /help/reference/remote-write-and-otlp#push-metrics-to-a-node
+      operationId: remoteWrite
+      parameters:
+        - description: The metrics receiver, by default /metrics/default. The header Banyan-Path can replace it.
+          in: query
+          name: path
+          schema:
+            type: string
+      requestBody:
+        content:
+          application/x-protobuf: {}
+        required: true
+      responses:
+        "204":
+          description: The samples are on disk.
+        "400":
+          description: The request, or a part of it, is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "403":
+          description: The caller lacks the right.
+        "404":
+          description: The destination does not exist, or is hidden from the caller.
+        "413":
+          description: The body is too large.
+        "429":
+          description: A limit was reached. Try again later.
+        "503":
+          description: The node cannot store it now. Send it again.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: Send metrics by Prometheus remote write
+      tags:
+        - senders
+  /query:
+    get:
+      description: For clients that send them before they write. There is no other InfluxQL.
+      externalDocs:
+        url: /help/reference/senders#influxdb-line-protocol
+      operationId: queryInflux
+      parameters:
+        - description: The statement.
+          example: SHOW DATABASES
+          in: query
+          name: q
+          required: true
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The statement is not supported.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: Answer SHOW DATABASES and CREATE DATABASE
+      tags:
+        - senders
+    post:
+      description: For clients that send them before they write. There is no other InfluxQL.
+      externalDocs:
+        url: /help/reference/senders#influxdb-line-protocol
+      operationId: queryInfluxByPost
+      parameters:
+        - description: The statement.
+          example: SHOW DATABASES
+          in: query
+          name: q
+          required: true
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The result.
+        "400":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The statement is not supported.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: Answer SHOW DATABASES and CREATE DATABASE
+      tags:
+        - senders
   /report:
     get:
       description: A saved or ad-hoc one, with the caller's rights. It is also served at /v1/report, without the prefix /api.
@@ -9518,6 +11049,39 @@ paths:
       summary: Get the status of the network
       tags:
         - node
+  /status/{page}:
+    get:
+      description: It ignores credentials. The listener for status pages serves this route too, and no other.
+      externalDocs:
+        url: /help/reference/status-pages#what-the-public-gets
+      operationId: getStatusPage
+      parameters:
+        - description: The page's name, or tenants/TENANT.
+          example: main
+          in: path
+          name: page
+          required: true
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            text/html:
+              schema:
+                type: string
+          description: The page.
+        "404":
+          description: No such page is published.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security: []
+      servers:
+        - url: /
+      summary: Read a published status page
+      tags:
+        - operations
   /tail:
     get:
       description: |-
@@ -9817,6 +11381,871 @@ paths:
       summary: Undo a change
       tags:
         - contexts
+  /v1/alertmanager:
+    post:
+      description: The body is that of Alertmanager's webhook.
+      externalDocs:
+        url: /help/reference/notifications#alertmanager
+      operationId: sendAlerts
+      parameters:
+        - description: The context that the alerts are about.
+          in: query
+          name: path
+          schema:
+            type: string
+        - description: Clear an alert that is not repeated within this time, such as 12h.
+          in: query
+          name: expire
+          schema:
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+        required: true
+      responses:
+        "200":
+          description: The alerts are stored.
+        "400":
+          description: The request, or a part of it, is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "403":
+          description: The caller lacks the right.
+        "404":
+          description: The destination does not exist, or is hidden from the caller.
+        "413":
+          description: The body is too large.
+        "429":
+          description: A limit was reached. Try again later.
+        "503":
+          description: The node cannot store it now. Send it again.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: Send alerts from Alertmanager
+      tags:
+        - senders
+  /v1/contact:
+    get:
+      description: It acts on the caller's account by default. A display or a token with a scope is refused.
+      externalDocs:
+        url: /help/reference/on-call#api
+      operationId: getContact
+      parameters:
+        - description: Another user whom the caller may administer.
+          in: query
+          name: user
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The contact settings.
+        "401":
+          description: The token is missing, invalid or expired.
+        "403":
+          description: The caller lacks the right.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      servers:
+        - url: /
+      summary: Read a user's addresses and quiet hours
+      tags:
+        - account
+    post:
+      description: It acts on the caller's account by default. A display or a token with a scope is refused.
+      externalDocs:
+        url: /help/reference/on-call#api
+      operationId: changeContact
+      parameters:
+        - description: Another user whom the caller may administer.
+          in: query
+          name: user
+          schema:
+            type: string
+      requestBody:
+        content:
+          application/json:
+            example:
+              phone: "+15555550100"
+            schema:
+              additionalProperties:
+                type: string
+              type: object
+        description: The settings to change. An empty text removes one.
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The contact settings.
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A parameter or the body is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "403":
+          description: The caller lacks the right.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      servers:
+        - url: /
+      summary: Change a user's addresses and quiet hours
+      tags:
+        - account
+  /v1/disks:
+    get:
+      description: Only those that the caller may view.
+      externalDocs:
+        url: /help/reference/disks#api
+      operationId: listDisks
+      parameters:
+        - description: Only devices at or below this path.
+          in: query
+          name: path
+          schema:
+            type: string
+        - description: The maximum number of rows, or 0 for all.
+          in: query
+          name: limit
+          schema:
+            default: 100
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The disks and their totals.
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A parameter or the body is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      servers:
+        - url: /
+      summary: List disks with their forecasts
+      tags:
+        - inventory
+  /v1/events:
+    post:
+      description: The body is an object, an array of objects, or objects one after another. It may be compressed with gzip.
+      externalDocs:
+        url: /help/reference/events#json-and-otlp
+      operationId: sendEvents
+      parameters:
+        - description: The context of the events, by default /events. The header Banyan-Path can replace it.
+          in: query
+          name: path
+          schema:
+            type: string
+        - description: The log to store them in. The header Banyan-Log can replace it.
+          in: query
+          name: log
+          schema:
+            default: event
+            enum:
+              - event
+              - alert
+            type: string
+      requestBody:
+        content:
+          application/json:
+            example:
+              message: The backup has finished.
+          application/x-ndjson: {}
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: How many events were stored.
+        "400":
+          description: The request, or a part of it, is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "403":
+          description: The caller lacks the right.
+        "404":
+          description: The destination does not exist, or is hidden from the caller.
+        "413":
+          description: The body is too large.
+        "429":
+          description: A limit was reached. Try again later.
+        "503":
+          description: The node cannot store it now. Send it again.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: Send events as JSON
+      tags:
+        - senders
+  /v1/job/{path}:
+    get:
+      description: The key is the only credential. It works only at the node that owns the device.
+      externalDocs:
+        url: /help/devices/push#job-url
+      operationId: reportJob
+      parameters:
+        - description: The push device, without the leading slash.
+          example: devices/backup
+          in: path
+          name: path
+          required: true
+          schema:
+            type: string
+        - description: The key of the device.
+          example: KEY
+          in: query
+          name: key
+          required: true
+          schema:
+            type: string
+        - description: The exit code of the job.
+          in: query
+          name: exit_code
+          schema:
+            default: 0
+            type: integer
+      responses:
+        "204":
+          description: The run was accepted.
+        "400":
+          description: A parameter is invalid or unknown.
+        "404":
+          description: No push device of this node has that path and key.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security: []
+      servers:
+        - url: /
+      summary: Report that a job has run
+      tags:
+        - senders
+    post:
+      description: The key is the only credential. It works only at the node that owns the device.
+      externalDocs:
+        url: /help/devices/push#job-url
+      operationId: reportJobByPost
+      parameters:
+        - description: The push device, without the leading slash.
+          example: devices/backup
+          in: path
+          name: path
+          required: true
+          schema:
+            type: string
+        - description: The key of the device.
+          example: KEY
+          in: query
+          name: key
+          required: true
+          schema:
+            type: string
+        - description: The exit code of the job.
+          in: query
+          name: exit_code
+          schema:
+            default: 0
+            type: integer
+      responses:
+        "204":
+          description: The run was accepted.
+        "400":
+          description: A parameter is invalid or unknown.
+        "404":
+          description: No push device of this node has that path and key.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security: []
+      servers:
+        - url: /
+      summary: Report that a job has run
+      tags:
+        - senders
+  /v1/logs:
+    post:
+      description: As in OTLP/HTTP. The same port also serves OTLP/gRPC.
+      externalDocs:
+        url: /help/reference/events#json-and-otlp
+      operationId: sendLogs
+      parameters:
+        - description: The context of the events, by default /events. The header Banyan-Path can replace it.
+          in: query
+          name: path
+          schema:
+            type: string
+        - description: The log to store them in. The header Banyan-Log can replace it.
+          in: query
+          name: log
+          schema:
+            default: event
+            enum:
+              - event
+              - alert
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+          application/x-protobuf: {}
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+            application/x-protobuf: {}
+          description: A success, or a partial success that counts what was rejected.
+        "400":
+          description: The request, or a part of it, is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "403":
+          description: The caller lacks the right.
+        "404":
+          description: The destination does not exist, or is hidden from the caller.
+        "413":
+          description: The body is too large.
+        "429":
+          description: A limit was reached. Try again later.
+        "503":
+          description: The node cannot store it now. Send it again.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: Send OpenTelemetry logs
+      tags:
+        - senders
+  /v1/metrics:
+    post:
+      description: As in OTLP/HTTP. The same port also serves OTLP/gRPC.
+      externalDocs:
+        url: /help/reference/remote-write-and-otlp#push-metrics-to-a-node
+      operationId: sendMetrics
+      parameters:
+        - description: The metrics receiver, by default /metrics/default. The header Banyan-Path can replace it.
+          in: query
+          name: path
+          schema:
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+          application/x-protobuf: {}
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+            application/x-protobuf: {}
+          description: A success, or a partial success that counts what was rejected.
+        "400":
+          description: The request, or a part of it, is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "403":
+          description: The caller lacks the right.
+        "404":
+          description: The destination does not exist, or is hidden from the caller.
+        "413":
+          description: The body is too large.
+        "429":
+          description: A limit was reached. Try again later.
+        "503":
+          description: The node cannot store it now. Send it again.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: Send OpenTelemetry metrics
+      tags:
+        - senders
+  /v1/neighbours:
+    get:
+      description: Only those that the caller may view.
+      externalDocs:
+        url: /help/reference/neighbours#api
+      operationId: listCables
+      parameters:
+        - description: Only devices at or below this path.
+          in: query
+          name: path
+          schema:
+            type: string
+        - description: Only devices of the node with this name.
+          in: query
+          name: site
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The cables and the sites.
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A parameter or the body is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      servers:
+        - url: /
+      summary: List the cables between devices
+      tags:
+        - inventory
+  /v1/ports:
+    get:
+      description: Only those that the caller may view.
+      externalDocs:
+        url: /help/reference/neighbours#api
+      operationId: listPorts
+      parameters:
+        - description: Only devices at or below this path.
+          in: query
+          name: path
+          schema:
+            type: string
+        - description: Only devices of the node with this name.
+          in: query
+          name: site
+          schema:
+            type: string
+        - description: The maximum number of rows, or 0 for all.
+          in: query
+          name: limit
+          schema:
+            default: 100
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The ports, the sites and the totals.
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A parameter or the body is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      servers:
+        - url: /
+      summary: List network ports with their traffic
+      tags:
+        - inventory
+  /v1/push:
+    get:
+      description: Send one message in each frame.
+      externalDocs:
+        url: /help/devices/push#websocket
+      operationId: openPushSocket
+      parameters:
+        - description: The push device. It is required unless the header Banyan-Path names it.
+          example: /devices/boiler
+          in: query
+          name: path
+          schema:
+            type: string
+        - description: Answer every message, not only those that are refused.
+          in: query
+          name: ack
+          schema:
+            type: boolean
+      responses:
+        "101":
+          description: The WebSocket is open.
+        "401":
+          description: The token is missing, invalid or expired.
+        "403":
+          description: The caller lacks the right.
+        "404":
+          description: There is no such push device.
+        "426":
+          description: The request does not ask for a WebSocket.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: Send readings to a push device by WebSocket
+      tags:
+        - senders
+    post:
+      description: The body is JSON, a single value or a form, without compression.
+      externalDocs:
+        url: /help/devices/push#http
+      operationId: pushReadings
+      parameters:
+        - description: The push device. It is required unless the header Banyan-Path names it.
+          example: /devices/boiler
+          in: query
+          name: path
+          schema:
+            type: string
+      requestBody:
+        content:
+          application/json:
+            example:
+              temperature: 71.5
+          application/x-www-form-urlencoded:
+            schema:
+              type: object
+          text/plain:
+            schema:
+              type: string
+        required: true
+      responses:
+        "204":
+          description: The readings were accepted.
+        "400":
+          description: The request, or a part of it, is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "403":
+          description: The caller lacks the right.
+        "404":
+          description: The destination does not exist, or is hidden from the caller.
+        "413":
+          description: The body is too large.
+        "429":
+          description: A limit was reached. Try again later.
+        "503":
+          description: The node cannot store it now. Send it again.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: Send readings to a push device
+      tags:
+        - senders
+  /v1/rota-feed:
+    delete:
+      description: It acts on the caller's account by default. A display or a token with a scope is refused.
+      externalDocs:
+        url: /help/reference/on-call#api
+      operationId: revokeRotaFeed
+      parameters:
+        - description: The rota.
+          example: /rotas/ops
+          in: query
+          name: path
+          required: true
+          schema:
+            type: string
+        - description: Another user whom the caller may administer.
+          in: query
+          name: user
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The link is revoked.
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A parameter or the body is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "403":
+          description: The caller lacks the right.
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: It does not exist, or is hidden from the caller.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      servers:
+        - url: /
+      summary: Revoke the link to a rota's calendar
+      tags:
+        - account
+    post:
+      description: It acts on the caller's account by default. A display or a token with a scope is refused.
+      externalDocs:
+        url: /help/reference/on-call#api
+      operationId: issueRotaFeed
+      parameters:
+        - description: The rota.
+          example: /rotas/ops
+          in: query
+          name: path
+          required: true
+          schema:
+            type: string
+        - description: Another user whom the caller may administer.
+          in: query
+          name: user
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The new link. It replaces the earlier one.
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A parameter or the body is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "403":
+          description: The caller lacks the right.
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: It does not exist, or is hidden from the caller.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      servers:
+        - url: /
+      summary: Create a link to a rota's calendar
+      tags:
+        - account
+  /v1/rota.ics:
+    get:
+      description: The link from issueRotaFeed is the only credential.
+      externalDocs:
+        url: /help/reference/on-call#calendar-feed
+      operationId: getRotaCalendar
+      parameters:
+        - description: The secret of the link.
+          example: SECRET
+          in: query
+          name: token
+          required: true
+          schema:
+            type: string
+        - description: Only the shifts of this user.
+          in: query
+          name: only
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            text/calendar:
+              schema:
+                type: string
+          description: The shifts.
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: It does not exist, or is hidden from the caller.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security: []
+      servers:
+        - url: /
+      summary: Read a rota's calendar
+      tags:
+        - account
+  /v1/tasks:
+    post:
+      description: The body is the task's input, as UTF-8 text of any media type.
+      externalDocs:
+        url: /help/reference/tasks#webhooks
+      operationId: startTask
+      parameters:
+        - description: The task.
+          example: /tasks/setback
+          in: query
+          name: path
+          required: true
+          schema:
+            type: string
+        - description: Wait for the result.
+          in: query
+          name: wait
+          schema:
+            type: boolean
+        - description: A request that repeats it within a day starts no run.
+          in: header
+          name: Idempotency-Key
+          schema:
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+          text/plain:
+            schema:
+              type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The run has succeeded.
+        "202":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The run is on disk, and has not ended.
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A parameter or the body is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "403":
+          description: The caller lacks the right.
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: It does not exist, or is hidden from the caller.
+        "422":
+          content:
+            application/json:
+              schema:
+                type: object
+          description: The run has failed.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      servers:
+        - url: /
+      summary: Start a task by its webhook
+      tags:
+        - senders
+  /v1/traces:
+    post:
+      description: As in OTLP/HTTP. The same port also serves OTLP/gRPC.
+      externalDocs:
+        url: /help/reference/senders#traces
+      operationId: sendTraces
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+          application/x-protobuf: {}
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                type: object
+            application/x-protobuf: {}
+          description: A partial success that rejects every span.
+        "401":
+          description: The token is missing, invalid or expired.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: Send OpenTelemetry traces, which are not stored
+      tags:
+        - senders
   /values/{address}:
     get:
       description: Returns the current value with its type, unit, quality and timestamps.
@@ -10204,6 +12633,62 @@ paths:
       summary: Watch settings and variables
       tags:
         - values
+  /write:
+    post:
+      description: The body may be compressed with gzip.
+      externalDocs:
+        url: /help/reference/senders#influxdb-line-protocol
+      operationId: writeInflux1
+      parameters:
+        - description: The name of a metrics receiver.
+          in: query
+          name: db
+          schema:
+            type: string
+        - description: The unit of the times.
+          in: query
+          name: precision
+          schema:
+            type: string
+        - description: The metrics receiver, by default /metrics/default. The header Banyan-Path can replace it.
+          in: query
+          name: path
+          schema:
+            type: string
+      requestBody:
+        content:
+          text/plain:
+            example: cpu,host=web usage_idle=97
+            schema:
+              type: string
+        required: true
+      responses:
+        "204":
+          description: The samples are on disk. A Warning header counts the fields that were left out.
+        "400":
+          description: The request, or a part of it, is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "403":
+          description: The caller lacks the right.
+        "404":
+          description: The destination does not exist, or is hidden from the caller.
+        "413":
+          description: The body is too large.
+        "429":
+          description: A limit was reached. Try again later.
+        "503":
+          description: The node cannot store it now. Send it again.
+        default:
+          description: Another error.
+      security:
+        - token: []
+        - basic: []
+      servers:
+        - url: /
+      summary: Send line protocol as to InfluxDB 1
+      tags:
+        - senders
 security:
   - token: []
 servers:
@@ -10228,3 +12713,13 @@ tags:
     name: session
   - description: The node itself, and this document.
     name: node
+  - description: Disks, ports and cables.
+    name: inventory
+  - description: A user's own addresses and calendar feeds.
+    name: account
+  - description: Sending events, metrics, readings and alerts to the node, and starting tasks.
+    name: senders
+  - description: The Prometheus HTTP API.
+    name: prometheus
+  - description: Checking, backing up and profiling the node, and its status pages.
+    name: operations

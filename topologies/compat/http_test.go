@@ -17,7 +17,7 @@ import (
 	prommodel "github.com/prometheus/common/model"
 )
 
-// plainRoutes are the routes that the OpenAPI document does not describe, with a request body.
+// plainRoutes are the routes that the release's OpenAPI document does not describe, with a request body.
 var plainRoutes = map[string]string{
 	"GET /healthz":             "",
 	"GET /backup":              "",
