@@ -35,6 +35,11 @@ func TestEachDevicesPastStaysItsOwn(t *testing.T) {
 
 		var all []*pastOfDevice
 		var story []string
+		defer func() {
+			if t.Failed() {
+				t.Log(strings.Join(story, "\n"))
+			}
+		}()
 		at := func(path string) *pastOfDevice {
 			if i := slices.IndexFunc(all, func(d *pastOfDevice) bool { return d.path == path && d.removal == "" }); i >= 0 {
 				return all[i]
@@ -90,8 +95,51 @@ func TestEachDevicesPastStaysItsOwn(t *testing.T) {
 			n.same("the events", n.said("hq", ""), strings.Join(slices.Sorted(slices.Values(everything)), " "))
 			n.same("the events for a user", n.said("partial@hq", ""), strings.Join(slices.Sorted(slices.Values(visible)), " "))
 		}
-		if t.Failed() {
-			t.Log(strings.Join(story, "\n"))
+
+		time.Sleep(20 * time.Minute) // a compaction; the owner is asked, since a copy would fill its holes
+		for _, d := range all {
+			if d.removal == "" {
+				n.same("the stored history of "+d.path, n.heats("berlin", strings.TrimPrefix(d.path, site), false), strings.Join(d.heats, " "))
+			}
 		}
 	})
+}
+
+// TestShortLivedDeviceLeavesTheEarlierOnesHistory has another device at a removed one's path, and removes it
+// again before its history is compacted.
+func TestShortLivedDeviceLeavesTheEarlierOnesHistory(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	for _, story := range []string{
+		"create use remove restore", "create use remove compact restore", "compact create use remove compact restore",
+		"compact create glance remove compact restore", "move use remove restore", "compact create use remove restart compact restore",
+		"create use remove create use remove compact restore",
+	} {
+		t.Run(story, func(t *testing.T) {
+			inRacks(t, "configure", func(n *alertNetwork, r *rack) {
+				const path, other = "/devices/a", "/devices/b"
+				r.heat(0)
+				n.create("berlin", path, "rack", "address=first", "poll_interval=2s")
+				n.create("berlin", other, "rack", "address=other", "poll_interval=2s")
+				r.heat(1)
+				n.remove("berlin", path)
+				removal := n.lastChange("berlin", path)
+				steps := map[string]func(){
+					"create":  func() { n.create("berlin", path, "rack", "address=second", "poll_interval=2s") },
+					"move":    func() { n.move("berlin", other, path, true) },
+					"use":     func() { r.heat(2) },
+					"glance":  func() { r.put("a", rackRow{"up", 2, 0}); time.Sleep(3 * time.Second) },
+					"remove":  func() { n.remove("berlin", path); r.put("a", rackRow{"up", 0, 0}) },
+					"restart": func() { n.restart("berlin") },
+					"compact": func() { time.Sleep(16 * time.Minute); n.signOut("berlin") },
+					"restore": func() { n.contains("the undo", n.undo("berlin", rest.Undo{ID: removal}), `"outcome":"undone"`) },
+				}
+				for step := range strings.FieldsSeq(story + " compact") {
+					steps[step]()
+				}
+				r.heat(3)
+				n.same("the history", n.heats("berlin", path, false), "1 3")
+			})
+		})
+	}
 }

@@ -140,11 +140,12 @@ type Archive struct {
 	dirtyPulses   []*pulse  // the same for pulses
 	lastDirty     int       // the length of dirty when it last grew
 	unbound       []*series // includes all series without a binding; see noteUnbound
-	checkpointDue bool      // the next flush is a checkpoint, which replaces the journal
-	recovered     bool      // the journal of the previous run was read
-	buffered      int       // bytes in all buffers
-	storeCount    uint64    // counts the transactions that have moved buffers into blocks
-	reserved      int       // number of unbound series that still count against MaxSeries
+	apart         []apartSeries
+	checkpointDue bool   // the next flush is a checkpoint, which replaces the journal
+	recovered     bool   // the journal of the previous run was read
+	buffered      int    // bytes in all buffers
+	storeCount    uint64 // counts the transactions that have moved buffers into blocks
+	reserved      int    // number of unbound series that still count against MaxSeries
 	changes       changeLog
 	setBack       setBackTracker
 	bursts        map[Key]replacements

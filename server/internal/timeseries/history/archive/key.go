@@ -91,10 +91,12 @@ func (a *Archive) rekey(s *series, key Key) {
 // and keeps its buffer until the next compaction. mu is held.
 func (a *Archive) register(s *series) {
 	s.displaced = false
-	if other := a.series[s.slot()]; other != nil {
+	other := a.series[s.slot()]
+	if other != nil {
 		other.displaced = true
 		a.series[other.slot()] = other
 	}
+	a.noteApart(s, other)
 	a.series[s.slot()] = s
 	a.noteUnbound(s)
 }

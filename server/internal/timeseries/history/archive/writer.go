@@ -68,6 +68,9 @@ func (a *Archive) maintain(ctx context.Context) {
 		if err == nil {
 			err = a.restoreCoveredValues(ctx, 0)
 		}
+		if err == nil {
+			err = a.storeApart(ctx)
+		}
 		if err == nil && compact {
 			err = a.compact(ctx)
 			compacted = time.Now()
@@ -238,6 +241,11 @@ func (a *Archive) storeBuffers(ctx context.Context, keys ...Key) error {
 		}
 	}
 	a.mu.Unlock()
+	return a.compactAll(ctx, list)
+}
+
+// compactAll is compactSome for a whole list.
+func (a *Archive) compactAll(ctx context.Context, list []*series) error {
 	for len(list) > 0 {
 		n, err := a.compactSome(ctx, list)
 		if err != nil {

@@ -185,9 +185,8 @@ func (d *DB) EachOpenEnd(ctx context.Context, now int64, visit func(key string, 
 	return EachRow(ctx, d.SQL, query, []any{now}, []any{&key, &last, &open}, func() error { return visit(key, last, open) })
 }
 
-// FindSeries returns the series of a context, or else the series that a removed context left at the
-// same path. The result may have been stored with the other numeric type.
-func (d *DB) FindSeries(ctx context.Context, q querier, key Key) (found Series, err error) {
+// findOwn returns the series that is stored under the context of a key, or sql.ErrNoRows.
+func (d *DB) findOwn(ctx context.Context, q querier, key Key) (found Series, err error) {
 	byIdentity := func(k Key) error {
 		identity := k.Identity()
 		return q.QueryRowContext(context.WithoutCancel(ctx), d.tables.selectSeries+"identity = ?", identity[:]).Scan(found.Columns()...)
@@ -198,8 +197,30 @@ func (d *DB) FindSeries(ctx context.Context, q querier, key Key) (found Series, 
 	if other, ok := key.Retyped(); ok {
 		if err = byIdentity(other); !errors.Is(err, sql.ErrNoRows) {
 			found.blockType = cmp.Or(found.blockType, other.Type)
-			return found, err
 		}
+	}
+	return found, err
+}
+
+// EnsureOwnRows adds an empty row for each key that has none, so that it inherits no other.
+func (tx *Tx) EnsureOwnRows(ctx context.Context, keys []Key) error {
+	for _, key := range keys {
+		_, err := tx.DB.findOwn(ctx, tx, key)
+		if errors.Is(err, sql.ErrNoRows) {
+			err = tx.setKey(ctx, &Series{}, key)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// FindSeries returns the series of a context, or else the series that a removed context left at the
+// same path. The result may have been stored with the other numeric type.
+func (d *DB) FindSeries(ctx context.Context, q querier, key Key) (found Series, err error) {
+	if found, err = d.findOwn(ctx, q, key); !errors.Is(err, sql.ErrNoRows) {
+		return found, err
 	}
 	if key.IsCopy() || Moved(d.tree, key) {
 		return Series{}, nil
