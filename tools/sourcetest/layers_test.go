@@ -57,6 +57,8 @@ var folders = []folder{
 		above: "injecting a bug stores nothing"},
 	{name: "internal/sys/memlimit", layer: 1, shared: true,
 		above: "injecting a bug does not depend on the memory limit"},
+	{name: "internal/text/charset", layer: 1, shared: true,
+		above: "injecting a bug decodes no text"},
 	{name: "internal/text/clip", layer: 1, shared: true,
 		above: "injecting a bug shortens no text"},
 	{name: "internal/text/lazyregexp", layer: 1, shared: true,
