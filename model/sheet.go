@@ -12,10 +12,12 @@ import (
 // device lists and lookup tables; internal/text/sheet converts workbooks and other encodings for it.
 type Sheet struct {
 	Separator byte
-	Header    []Cell   // without empty cells at its end
+	Header    []Cell   // it ends with an empty cell only if a row has text in that column
 	Rows      [][]Cell // without empty rows; see Fit for their length
+	LeftOut   []Cell   // the first filled cell of each line that is neither Header nor in Rows; tell the user
 	Truncated bool     // the text has more cells than maxSheetCells, and Rows is incomplete
 
+	width int          // the number of cells in the line of the header
 	marks map[int]byte // cached decimal mark of each column
 }
 
@@ -36,7 +38,6 @@ func (e *SheetError) Error() string { return fmt.Sprintf("line %d: %s", e.Line, 
 
 const (
 	maxSheetCells = 2 << 20 // bounds memory, as a cell can be a single byte of input
-	maxTitleRows  = 20
 	// The separator is chosen from so much of the start of a text.
 	sampledLines, sampledBytes = 200, 256 << 10
 )
@@ -67,26 +68,69 @@ func firstLines(text string) string {
 	return text
 }
 
-// ParseSheet is SplitSheet for a table with a header. It also skips titles above the header, and repeated
-// headers. A text without rows gives a sheet without a header.
+// ParseSheet is SplitSheet for a table with a header, which can have a second row. It moves titles, repeated
+// headers and a footer to LeftOut, and reverses EscapeFormula. A text without rows gives a sheet without a header.
 func ParseSheet(text string, wanted []string) (*Sheet, error) {
 	s, err := SplitSheet(text, wanted)
 	records := s.Rows
 	if err != nil || len(records) == 0 {
 		return &Sheet{Separator: s.Separator}, err
 	}
-	header := findHeader(records, wanted)
-	s.Header = records[header][:filledWidth(records[header])]
-	s.Rows = slices.DeleteFunc(records[header+1:], func(row []Cell) bool {
-		return len(s.Header) > 1 && slices.EqualFunc(row[:filledWidth(row)], s.Header, func(a, b Cell) bool { return a.Text == b.Text })
+	for _, row := range records {
+		for i := range row {
+			row[i].Text = unescapeFormula(row[i].Text)
+		}
+	}
+
+	at := findHeader(records, wanted)
+	header, rows := records[at], records[at+1:]
+	headerRows := records[at : at+1]
+	s.leaveOut(records[:at]...)
+	if len(rows) > 1 {
+		if joined := joinHeader(header, rows[0], rows[1], wanted); joined != nil {
+			s.leaveOut(rows[0])
+			header, headerRows, rows = joined, records[at:at+2], rows[1:]
+		}
+	}
+	rows = slices.DeleteFunc(rows, func(row []Cell) bool {
+		isRepeated := countFilled(header) > 1 && slices.ContainsFunc(headerRows, func(h []Cell) bool {
+			return slices.EqualFunc(row[:filledWidth(row)], h[:filledWidth(h)], func(a, b Cell) bool { return a.Text == b.Text })
+		})
+		if isRepeated {
+			s.leaveOut(row)
+		}
+		return isRepeated
 	})
+
+	end, err := findFooter(header, rows)
+	if err != nil {
+		return &Sheet{Separator: s.Separator}, err
+	}
+	s.leaveOut(rows[end:]...)
+	s.setTable(header, rows[:end])
 	return s, nil
+}
+
+func (s *Sheet) leaveOut(rows ...[]Cell) {
+	for _, row := range rows {
+		s.LeftOut = append(s.LeftOut, firstFilled(row))
+	}
+}
+
+// setTable keeps the unnamed columns at the end of the header if a row has a remark in them.
+func (s *Sheet) setTable(header []Cell, rows [][]Cell) {
+	s.Header, s.Rows, s.width = header[:filledWidth(header)], rows, len(header)
+	for _, row := range rows {
+		if len(row) == s.width {
+			s.Header = header[:max(len(s.Header), filledWidth(row))]
+		}
+	}
 }
 
 // Fit reports whether a row has a cell for each column of the header, and no text beyond them. A row
 // that does not fit has probably lost or gained a separator, which moves values into other columns.
 func (s *Sheet) Fit(row []Cell) bool {
-	return len(row) >= len(s.Header) && filledWidth(row) <= len(s.Header)
+	return len(row) >= len(s.Header) && (len(row) == s.width || filledWidth(row) <= filledWidth(s.Header))
 }
 
 // Find returns the columns with a name: those that have it exactly or, if there are none, those that
@@ -114,57 +158,4 @@ func findColumns(header []Cell, name string) (found []int) {
 		}
 	}
 	return found
-}
-
-// filledWidth is the length of a row without the empty cells at its end.
-func filledWidth(row []Cell) int {
-	n := len(row)
-	for n > 0 && row[n-1].Text == "" {
-		n--
-	}
-	return n
-}
-
-// findHeader returns the index of the header among some records: the first that is no title, unless only
-// another has the wanted columns.
-func findHeader(records [][]Cell, wanted []string) (at int) {
-	top := records[:min(len(records), maxTitleRows+1)]
-	for at < len(top)-1 && isTitle(top[at], top[at+1:]) {
-		at++
-	}
-	switch named := findRowWith(top, wanted); {
-	case findRowWith(top[at:at+1], wanted) == 0:
-		return at
-	case named >= 0:
-		return named
-	case !slices.ContainsFunc(top[at], func(c Cell) bool { return strings.ContainsFunc(c.Text, unicode.IsLetter) }):
-		return 0 // a row without letters is data, so the first row was the header
-	}
-	return at
-}
-
-// findRowWith returns the index of the first record that names all of some columns, or -1.
-func findRowWith(records [][]Cell, columns []string) int {
-	return slices.IndexFunc(records, func(row []Cell) bool {
-		return len(columns) > 0 && !slices.ContainsFunc(columns, func(name string) bool { return findColumns(row, name) == nil })
-	})
-}
-
-// isTitle reports whether a row is a heading, a comment or a note above a wider table.
-func isTitle(row []Cell, below [][]Cell) bool {
-	filled := func(row []Cell) (n int) {
-		for _, c := range row {
-			if c.Text != "" {
-				n++
-			}
-		}
-		return n
-	}
-	n, first := filled(row), row[0].Text
-	if n == 1 {
-		return slices.ContainsFunc(below, func(other []Cell) bool { return filled(other) > 1 })
-	}
-	apart := below[0][0].Record > row[0].Record+1
-	isNote := strings.HasPrefix(first, "# ") || strings.HasSuffix(first, ":")
-	return isNote || apart && filled(below[0]) > n
 }

@@ -26,6 +26,9 @@ func parseTable(text string) (Value, error) {
 	if len(sheet.Rows) == 0 {
 		return Value{}, invalidf("the table has no rows: its first line names the columns, and each other one is a row")
 	}
+	if n := len(sheet.LeftOut); n > 0 && sheet.LeftOut[n-1].Line > sheet.Rows[len(sheet.Rows)-1][0].Line {
+		return Value{}, invalidf("line %d looks like a footer: remove it, or move it up if it is a row", sheet.LeftOut[n-1].Line)
+	}
 	table := &Table{}
 	if err := table.addColumns(sheet.Header); err != nil {
 		return Value{}, invalidf("line %d: %w", sheet.Header[0].Line, err)

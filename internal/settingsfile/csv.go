@@ -2,6 +2,7 @@ package settingsfile
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -58,32 +59,13 @@ func (f *File) csv(from text, options sheet.Options, open Open) *rows {
 		}
 		all.instances = append(all.instances, i)
 	}
-	if endsWithTotals(table.Rows) {
-		good = false
-		f.problems.add(at(table.Rows[len(table.Rows)-1], 0), "remove it; if it is an instance, move it up", "the last row looks like a row of totals")
+	for _, c := range table.LeftOut {
+		f.Notes = append(f.Notes, fmt.Sprintf("%s:%d: %.60q is not a row of the table, and is left out", from.value, at([]model.Cell{c}, 0).Line, c.Text))
 	}
 	if !good {
 		return nil
 	}
 	return all
-}
-
-// endsWithTotals reports whether the last of several rows is labelled as a sum and leaves a column empty
-// that all others fill.
-func endsWithTotals(rows [][]model.Cell) bool {
-	if len(rows) < 3 {
-		return false
-	}
-	others, last := rows[:len(rows)-1], rows[len(rows)-1]
-	if !slices.Contains([]string{"total", "totals", "grand total", "sum", "summe", "gesamt", "ergebnis"}, strings.ToLower(last[0].Text)) {
-		return false
-	}
-	for column, c := range last {
-		if c.Text == "" && !slices.ContainsFunc(others, func(row []model.Cell) bool { return column >= len(row) || row[column].Text == "" }) {
-			return true
-		}
-	}
-	return false
 }
 
 // formulaErrors are what spreadsheets save in place of a value that they could not compute.

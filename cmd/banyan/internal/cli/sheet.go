@@ -3,9 +3,10 @@ package cli
 import (
 	"encoding/csv"
 	"io"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"banyan/model"
 )
 
 // WriteSheet writes rows as CSV (RFC 4180), the first one as the header.
@@ -24,22 +25,15 @@ func WriteSheet(w io.Writer, rows [][]string) error {
 	return out.Error()
 }
 
-// sheetCell prevents CSV injection. A spreadsheet evaluates a cell that starts like a formula, which
-// could leak other cells; a leading apostrophe makes it text. Numbers, negative ones included, and
-// line breaks are preserved. Other control characters are escaped.
+// sheetCell escapes formulas and control characters. Numbers, negative ones included, and line breaks
+// are preserved.
 func sheetCell(text string) string {
+	if _, err := strconv.ParseFloat(text, 64); err == nil {
+		return text
+	}
 	lines := strings.Split(strings.ReplaceAll(text, "\r\n", "\n"), "\n")
 	for i := range lines {
 		lines[i] = Clean(lines[i])
 	}
-	shown := strings.Join(lines, "\n")
-	_, notNumber := strconv.ParseFloat(text, 64)
-	if notNumber != nil && strings.IndexAny(strings.TrimSpace(text), "=+-@") == 0 {
-		shown = "'" + shown
-	}
-	return laterFormula.ReplaceAllString(shown, "$1'$2")
+	return model.EscapeFormula(strings.Join(lines, "\n"))
 }
-
-// laterFormula matches a formula after a semicolon or line break, where some spreadsheets start a new
-// cell.
-var laterFormula = regexp.MustCompile(`([;\n])(\s*[=+@-])`)

@@ -302,14 +302,4 @@ func (d *Document) csv() ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// escapeFormula puts an apostrophe before text that a spreadsheet would run as a formula. It also
-// does so after a semicolon, where a spreadsheet in a locale with decimal commas starts a new cell.
-func escapeFormula(text string) string {
-	parts := strings.Split(printable(text), ";")
-	for i, part := range parts {
-		if rest := strings.TrimLeftFunc(part, func(r rune) bool { return unicode.IsSpace(r) || r == '"' }); strings.IndexAny(rest, "=+-@＝＋－＠") == 0 {
-			parts[i] = "'" + part
-		}
-	}
-	return strings.Join(parts, ";")
-}
+func escapeFormula(text string) string { return model.EscapeFormula(printable(text)) }
