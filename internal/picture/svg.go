@@ -9,6 +9,8 @@ import (
 	"io"
 	"net/url"
 	"strings"
+
+	"banyan/internal/text/charset"
 )
 
 const (
@@ -34,7 +36,10 @@ func sanitizeSVG(file []byte, nesting int) ([]byte, error) {
 	if nesting > maxSVGNesting {
 		return nil, errors.New("SVG files are embedded too deeply")
 	}
-	p := svgParser{decoder: xml.NewDecoder(bytes.NewReader(bytes.TrimPrefix(file, byteOrderMark))), nesting: nesting, ids: map[string]*element{}}
+	if text, ok := charset.Decode(file, charset.UTF8); ok { // otherwise the parser names the line
+		file = text
+	}
+	p := svgParser{decoder: xml.NewDecoder(bytes.NewReader(file)), nesting: nesting, ids: map[string]*element{}}
 	p.decoder.CharsetReader = func(string, io.Reader) (io.Reader, error) { return nil, errors.New("save the file as UTF-8") }
 	root, err := p.document()
 	if syntax := (*xml.SyntaxError)(nil); errors.As(err, &syntax) {
@@ -51,10 +56,9 @@ func sanitizeSVG(file []byte, nesting int) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-var byteOrderMark = []byte("\xef\xbb\xbf")
-
 func looksLikeXML(file []byte) bool {
-	return bytes.HasPrefix(bytes.TrimSpace(bytes.TrimPrefix(file, byteOrderMark)), []byte("<"))
+	text, _ := charset.Decode(file, charset.UTF8) // sanitizeSVG refuses invalid bytes
+	return bytes.HasPrefix(bytes.TrimSpace(text), []byte("<"))
 }
 
 type svgParser struct {

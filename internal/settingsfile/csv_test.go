@@ -21,7 +21,7 @@ instances:
 		line int
 	}{
 		{"name,room_name,on,step\nsw1,Köln,True,2.5\n", 2},
-		{"name;room_name;on;step\r\nsw1;K\xf6ln;WAHR;2,5\r\n;;;\r\n", 2},
+		{"name;room_name;on;step\r\nsw1;Köln;WAHR;2,5\r\n;;;\r\n", 2},
 		{"Inventory, May\n\nName,Room name,Serial no.,x,x,,On,Step,\n sw1 , Köln,1,2,3,4,TRUE,\"2,5\",\n", 4},
 	} {
 		f, err := Read("f.yaml", []byte(file), func(string) ([]byte, error) { return []byte(c.list), nil })

@@ -1,3 +1,3 @@
-// Package sheet turns the files that spreadsheets save into CSV text in UTF-8: it decodes UTF-16 and
-// Windows code pages, and reads .xlsx workbooks. It does not interpret the text: model.ParseSheet does.
+// Package sheet turns the files that spreadsheets save into CSV text in UTF-8: it decodes
+// text files, and reads .xlsx workbooks. It does not interpret the text: model.ParseSheet does.
 package sheet

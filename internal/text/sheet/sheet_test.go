@@ -1,6 +1,7 @@
 package sheet
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -11,13 +12,16 @@ import (
 
 func TestEncodings(t *testing.T) {
 	for _, c := range []struct{ source, encoding, want string }{
-		{"a\nK\xf6ln \x96 20 \xb0C", "", "a\nKöln – 20 °C"},
-		{"\xff\xfea\x00\n\x00\xf6\x00", "", "\uFEFFa\nö"},
-		{"\x00a\x00\n\x00\xf6", "", "a\nö"},
+		{"a\nK\xf6ln \x96 20 \xb0C", "latin1", "a\nKöln – 20 °C"},
+		{"a\nK\xf6ln \x96 20 \xb0C", "", "line 2: this line is not UTF-8"},
+		{"a\nK\xf6ln", "auto", "line 2: this line is not UTF-8"},
+		{"\xff\xfea\x00\n\x00\xf6\x00", "windows-1250", "a\nö"},
+		{"\x00a\x00\n\x00b", "", "line 1: this line has zero bytes"},
+		{"a\x00b\x00\n\x00\xf6\x00", "", "line 1: this line has zero bytes"},
+		{"a\x00\n\x00\xf6\x00", "utf-16le", "a\nö"},
 		{"a\nWroc\xb3aw", "windows-1250", "a\nWrocław"},
-		{"a\nWroc\xb3aw", "", "line 2: this line is not UTF-8"},
-		{"a\nK\x9aln", "", "line 2: this line is not UTF-8"},
-		{"a\n\xcc\xee\xf1\xea\xe2\xe0", "", "line 2: this line is not UTF-8"},
+		{"a\n\n\x93", "shift_jis", "line 3: this line is not SHIFT_JIS"},
+		{"PK\x03\x04 mimetypeapplication/vnd.oasis.opendocument.spreadsheet", "", "it is an .ods file"},
 		{"Köln\n\nK\xf6ln", "", "line 3: this line is not UTF-8"},
 		{"\xd0\xcf\x11\xe0\xa1", "", "it is an .xls"},
 		{"PK\x03\x04cut off", "", "it is not an .xlsx"},
@@ -25,6 +29,9 @@ func TestEncodings(t *testing.T) {
 		got, err := Read([]byte(c.source), Options{Encoding: c.encoding})
 		if err != nil && !strings.HasPrefix(err.Error(), c.want) || err == nil && got != c.want {
 			t.Errorf("%q: %q, %v", c.source, got, err)
+		}
+		if errors.Is(err, ErrEncoding) != strings.HasPrefix(c.want, "line") {
+			t.Errorf("%q: %v is taken for the wrong kind of error", c.source, err)
 		}
 	}
 }
@@ -72,7 +79,7 @@ func TestWorkbook(t *testing.T) {
 			t.Errorf("%+v: %s, %v", o, got, err)
 		}
 	}
-	if _, err := Read(two, Options{Columns: []string{"name"}}); err == nil || !strings.Contains(err.Error(), `["Sheet1" "Devices"]`) {
+	if _, err := Read(two, Options{Columns: []string{"name"}}); !errors.Is(err, ErrSheet) || !strings.Contains(err.Error(), `["Sheet1" "Devices"]`) {
 		t.Errorf("one of two tables was chosen: %v", err)
 	}
 }

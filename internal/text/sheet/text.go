@@ -5,18 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
+	"banyan/internal/text/charset"
 	"banyan/model"
-
-	"golang.org/x/text/encoding/charmap"
-	"golang.org/x/text/encoding/htmlindex"
 )
 
-// Options supplies what cannot be detected from the file. The zero value is usable.
+// Options supplies what the file does not say. The zero value is usable.
 type Options struct {
-	Encoding     string   // of a text file without a byte order mark; empty to detect it
+	Encoding     string   // of a text file without a byte order mark; empty for UTF-8
 	Sheet        string   // of a workbook; empty for the one that holds a table
 	Columns      []string // the expected columns, used to choose the sheet
 	Milliseconds bool     // keep milliseconds in a workbook's times, instead of rounding to seconds
@@ -25,95 +22,71 @@ type Options struct {
 	Fits func(*model.Sheet) bool
 }
 
+// These match the errors that an option settles. Each importer adds its own name for that option.
+var (
+	ErrEncoding = errors.New("the encoding must be named")
+	ErrSheet    = errors.New("the sheet must be named")
+)
+
+// optionError is an error that also matches ErrEncoding or ErrSheet.
+type optionError struct {
+	error
+	option error
+}
+
+func (e optionError) Unwrap() []error { return []error{e.error, e.option} }
+
 // IsWorkbook reports whether a file is a ZIP archive, as .xlsx files are.
 func IsWorkbook(source []byte) bool { return bytes.HasPrefix(source, []byte("PK\x03\x04")) }
 
-// IsUTF16 reports whether a file begins with a byte order mark of UTF-16.
-func IsUTF16(source []byte) bool {
-	return bytes.HasPrefix(source, []byte("\xff\xfe")) || bytes.HasPrefix(source, []byte("\xfe\xff"))
-}
-
-// Read returns a file as CSV text. An error about one line is a *model.SheetError.
+// Read returns a file as CSV text. An error about one line is a *model.SheetError. If that is an ErrEncoding,
+// the text is returned too, for a preview.
 func Read(source []byte, o Options) (string, error) {
-	// Without a byte order mark, UTF-16 shows in the zero bytes of its first two characters.
-	var littleEndian, bigEndian bool
-	if len(source) >= 4 {
-		littleEndian = source[0] != 0 && source[1] == 0 && source[3] == 0
-		bigEndian = source[1] != 0 && source[0] == 0 && source[2] == 0
-	}
-
-	switch name := o.Encoding; {
+	switch {
+	case IsWorkbook(source) && bytes.Contains(source[:min(len(source), 100)], []byte("vnd.oasis.opendocument")):
+		return "", errors.New("it is an .ods file: save it as .xlsx, or as CSV")
 	case IsWorkbook(source):
 		return readWorkbook(source, o)
 	case bytes.HasPrefix(source, []byte("\xd0\xcf\x11\xe0")):
 		return "", errors.New("it is an .xls or password-protected workbook: save it as .xlsx without a password, or as CSV")
 	case o.Sheet != "":
 		return "", errors.New("a sheet is named, and the file is not a workbook")
-	case bytes.HasPrefix(source, []byte("\xff\xfe\x00\x00")), bytes.HasPrefix(source, []byte("\x00\x00\xfe\xff")):
-		return "", errors.New("it is in UTF-32: save it as UTF-8")
-	case bytes.HasPrefix(source, []byte("\xff\xfe")), littleEndian:
-		return decode(source, "utf-16le")
-	case bytes.HasPrefix(source, []byte("\xfe\xff")), bigEndian:
-		return decode(source, "utf-16be")
-	case name != "" && !bytes.HasPrefix(source, []byte("\uFEFF")):
-		return decode(source, name)
-	case utf8.Valid(source):
-		return string(source), nil
 	}
-	if at := firstNonWestern(source); at >= 0 {
-		return "", errorAt(string(source), at, "this line is not UTF-8, and the file does not look like Windows-1252: save it as CSV UTF-8")
+
+	text, err := Text(source, o.Encoding)
+	if first, _, _ := strings.Cut(text, "\n"); strings.Contains(strings.TrimRight(first, "\x00"), "\x00") {
+		return text, encodingError(1, "this line has zero bytes, as UTF-16 does: save the file as UTF-8, or name its encoding, like utf-16le")
 	}
-	return decode(source, "windows-1252")
+	return text, err
 }
 
-func errorAt(text string, at int, detail string) error {
-	return &model.SheetError{Line: 1 + strings.Count(text[:at], "\n"), Column: 1, Detail: detail}
-}
-
-func decode(source []byte, name string) (string, error) {
-	from, err := htmlindex.Get(name)
+// Text decodes a text file. If it has bytes that are not valid, the error is an ErrEncoding that names their
+// first line, and the text has U+FFFD in their place.
+func Text(source []byte, encoding string) (string, error) {
+	from, err := charset.Named(encoding)
 	if err != nil {
-		return "", fmt.Errorf("%.40q is not a known encoding: use a name like windows-1250, macintosh or shift_jis", name)
+		return "", err
 	}
-	text, err := from.NewDecoder().String(string(source))
-	if err != nil {
-		return "", fmt.Errorf("it is not in %s: %w", name, err)
+	text, ok := charset.Decode(string(source), from)
+	if ok {
+		return text, nil
 	}
-	if at := strings.IndexRune(text, utf8.RuneError); at >= 0 {
-		return "", errorAt(text, at, "this line is not valid "+strings.ToUpper(name)+": save the file as CSV UTF-8")
-	}
-	return text, nil
+
+	line := 1 + strings.Count(text[:max(strings.IndexRune(text, utf8.RuneError), 0)], "\n")
+	return text, encodingError(line, "this line is not "+strings.ToUpper(from.Name())+": save the file as UTF-8, or name its encoding, like windows-1252")
 }
 
-// firstNonWestern returns the offset of the first evidence that source is not Windows-1252, or -1.
-// Nearly all bytes are valid in that encoding, so it looks for what other encodings turn into: long
-// runs of accented letters, rare symbols, signs inside words, and valid UTF-8 next to damaged bytes.
-func firstNonWestern(source []byte) int {
-	letter := func(at int) bool {
-		return at >= 0 && at < len(source) && unicode.IsLetter(charmap.Windows1252.DecodeByte(source[at]))
+func encodingError(line int, detail string) error {
+	return optionError{&model.SheetError{Line: line, Column: 1, Detail: detail}, ErrEncoding}
+}
+
+// WithFlag adds to an error the flag of the command line that settles it, if there is one.
+func WithFlag(err error) error {
+	switch {
+	case errors.Is(err, ErrEncoding):
+		return fmt.Errorf("%w (--encoding)", err)
+	case errors.Is(err, ErrSheet):
+		return fmt.Errorf("%w (--sheet)", err)
 	}
-	run := 0
-	for i := range source {
-		if source[i] < utf8.RuneSelf {
-			run = 0
-			continue
-		}
-		if _, size := utf8.DecodeRune(source[i:]); size > 1 && source[i] != 0xdf { // ß and a sign can form valid UTF-8 by chance
-			for at := 0; ; at += size { // this is damaged UTF-8: report the first invalid byte
-				var r rune
-				if r, size = utf8.DecodeRune(source[at:]); r == utf8.RuneError && size <= 1 {
-					return at
-				}
-			}
-		}
-		r := charmap.Windows1252.DecodeByte(source[i])
-		accented := r >= 'À' && r <= 'ÿ' && r != '÷'
-		signBesideWord := strings.ContainsRune("€£§©®™±²³½«»„“”‘—…•¿¡", r) && (!letter(i-1) || !letter(i+1))
-		usual := accented || strings.ContainsRune("’–´·œ°µºª\u00a0", r) || signBesideWord
-		run++
-		if run > 3 || !usual {
-			return i
-		}
-	}
-	return -1
+	return err
 }

@@ -94,7 +94,7 @@ func (w workbook) onlyTable(names, columns []string, fits func(*model.Sheet) boo
 	case 1:
 		return chosen, nil
 	}
-	return "", fmt.Errorf("the sheets %q all hold such a table: name one, or save it by itself", tables)
+	return "", optionError{fmt.Errorf("the sheets %q all hold such a table: name one, or save it by itself", tables), ErrSheet}
 }
 
 // cells returns the rows of a sheet, with the stored values or the displayed ones.

@@ -8,6 +8,7 @@ import (
 
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/cmd/banyan/internal/setup"
+	"banyan/internal/text/charset"
 	"banyan/model"
 	"banyan/server"
 	"banyan/store/backup"
@@ -106,7 +107,11 @@ func secretFrom(file, variable string) (string, error) {
 	if err != nil {
 		return "", model.Errorf(model.KindInvalid, "cannot read a secret: %w", err)
 	}
-	return strings.TrimPrefix(string(raw), "\uFEFF"), nil
+	text, ok := charset.Decode(string(raw), charset.UTF8)
+	if !ok {
+		return "", model.Errorf(model.KindInvalid, "the file %s is not UTF-8 text", file)
+	}
+	return text, nil
 }
 
 func (b *Bootstrap) runBootstrap(cmd *cobra.Command, _ []string) (err error) {

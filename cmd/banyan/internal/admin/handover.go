@@ -7,6 +7,7 @@ import (
 
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/internal/rest"
+	"banyan/internal/text/charset"
 	"banyan/model"
 	"banyan/proto/apiv1"
 
@@ -97,8 +98,9 @@ func readSecrets(c *cli.Invocation, cmd *cobra.Command, files []string) (map[str
 			return nil, cli.Usagef(cmd, "--secret %s: its file cannot be read; give the name of a file, or -, and not the secret itself", name)
 		}
 
-		if secrets[name] = strings.TrimRight(strings.TrimPrefix(string(content), "\uFEFF"), "\r\n"); secrets[name] == "" {
-			return nil, cli.Usagef(cmd, "--secret %s: its file is empty", name)
+		text, ok := charset.Decode(string(content), charset.UTF8)
+		if secrets[name] = strings.TrimRight(text, "\r\n"); secrets[name] == "" || !ok {
+			return nil, cli.Usagef(cmd, "--secret %s: its file is empty, or is not UTF-8 text", name)
 		}
 	}
 	return secrets, nil

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"banyan/internal/invalid"
 	"banyan/internal/text/sheet"
 	"banyan/internal/text/validtext"
 	"banyan/model"
@@ -79,13 +81,22 @@ func (n *Named) Revealing() []string {
 // NamedFlags are --values and --stdin, which give values outside the arguments.
 type NamedFlags struct {
 	Values, Secret string
-	Verbatim       bool // standard input is not converted from another encoding
+	Encoding       string // of standard input
+	Verbatim       bool   // standard input is no table, and keeps a byte order mark of UTF-8
 }
 
 // Register adds the flags to a command.
 func (f *NamedFlags) Register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.Values, "values", "", "all values as one JSON object; - reads it from standard input")
 	cmd.Flags().StringVar(&f.Secret, "stdin", "", "name of a value to read from standard input, which keeps it out of the process list")
+	cmd.Flags().StringVar(&f.Encoding, "encoding", "", "`ENCODING` of standard input if it is not UTF-8, like windows-1252")
+	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
+		readsInput := f.Secret != "" || f.Values == "-" || slices.Contains(args, "-")
+		if f.Encoding != "" && !readsInput {
+			return Usagef(cmd, "--encoding is for standard input: for the setting of a device, write encoding=%s", f.Encoding)
+		}
+		return nil
+	}
 }
 
 // Read merges the values of arguments and flags.
@@ -97,7 +108,7 @@ func (f *NamedFlags) Read(c *Invocation, cmd *cobra.Command, args []string) (Nam
 	if f.Values != "" {
 		text := f.Values
 		if text == "-" {
-			if text, err = c.readText(f.Verbatim); err != nil {
+			if text, err = f.ReadInput(c); err != nil {
 				return n, err
 			}
 		}
@@ -116,7 +127,7 @@ func (f *NamedFlags) Read(c *Invocation, cmd *cobra.Command, args []string) (Nam
 		if n.Has(f.Secret) || f.Values == "-" {
 			return n, Usagef(cmd, "%s is given twice", f.Secret)
 		}
-		if n.Texts[f.Secret], err = c.readText(f.Verbatim); err != nil {
+		if n.Texts[f.Secret], err = f.ReadInput(c); err != nil {
 			return n, err
 		}
 	}
@@ -124,9 +135,13 @@ func (f *NamedFlags) Read(c *Invocation, cmd *cobra.Command, args []string) (Nam
 }
 
 // ReadInput reads all of standard input as text, without its final line break.
-func (c *Invocation) ReadInput() (string, error) { return c.readText(false) }
+func (c *Invocation) ReadInput() (string, error) { return c.readText(nil) }
 
-func (c *Invocation) readText(verbatim bool) (string, error) {
+// ReadInput is Invocation.ReadInput in the encoding that the flags name.
+func (f *NamedFlags) ReadInput(c *Invocation) (string, error) { return c.readText(f) }
+
+// readText takes nil from a command without NamedFlags.
+func (c *Invocation) readText(f *NamedFlags) (string, error) {
 	raw, err := io.ReadAll(io.LimitReader(c.In, maxStdinBytes+1))
 	if err != nil {
 		return "", err
@@ -134,26 +149,30 @@ func (c *Invocation) readText(verbatim bool) (string, error) {
 	if len(raw) > maxStdinBytes {
 		return "", model.Errorf(model.KindInvalid, "standard input holds more than %d bytes", maxStdinBytes)
 	}
-	// A table may be in a format or encoding that a spreadsheet saved. A single line may be a
-	// password, so its encoding is not guessed.
-	legacy := !utf8.Valid(raw) && bytes.ContainsAny(bytes.TrimSpace(raw), "\r\n")
-	convertible := sheet.IsWorkbook(raw) || sheet.IsUTF16(raw) || legacy
-	if convertible && !verbatim {
-		text, err := sheet.Read(raw, sheet.Options{})
-		if err != nil {
-			return "", model.Errorf(model.KindInvalid, "standard input: %w", err)
-		}
-		raw = []byte(strings.TrimPrefix(text, "\uFEFF"))
+
+	var text string
+	switch {
+	case f == nil:
+		text, err = sheet.Text(raw, "")
+	case f.Verbatim && f.Encoding == "" && utf8.Valid(raw):
+		text = string(raw)
+	case sheet.IsWorkbook(raw) && !f.Verbatim:
+		text, err = sheet.Read(raw, sheet.Options{})
+	default:
+		text, err = sheet.Text(raw, f.Encoding)
 	}
-	line := 0
-	for part := range bytes.Lines(raw) {
-		line++
-		if !utf8.Valid(part) {
-			return "", &model.Error{Kind: model.KindInvalid, Detail: fmt.Sprintf("line %d of standard input is not UTF-8", line), Remedy: "save the file as UTF-8"}
+
+	if bad, is := errors.AsType[*model.SheetError](err); is && errors.Is(err, sheet.ErrEncoding) {
+		remedy := "save the file as UTF-8"
+		if f != nil {
+			remedy += ", or name its encoding, like --encoding windows-1252"
 		}
+		name := cmp.Or(cmp.Or(f, &NamedFlags{}).Encoding, "UTF-8")
+		return "", invalid.Input(remedy, "line %d of standard input is not %s", bad.Line, name)
+	} else if err != nil {
+		return "", model.Errorf(model.KindInvalid, "standard input: %w", err)
 	}
-	text := strings.TrimSuffix(string(raw), "\n")
-	return strings.TrimSuffix(text, "\r"), nil
+	return strings.TrimSuffix(strings.TrimSuffix(text, "\n"), "\r"), nil
 }
 
 // ParseJSON reads one JSON value. Protobuf carries numbers as float64, so an integer that would lose

@@ -1,8 +1,11 @@
 package cli
 
 import (
+	"errors"
 	"strings"
 	"testing"
+
+	"banyan/model"
 )
 
 func TestParseNamed(t *testing.T) {
@@ -83,8 +86,18 @@ func TestAPIURL(t *testing.T) {
 }
 
 func TestInputIsText(t *testing.T) {
-	c := &Invocation{In: strings.NewReader("address,owner\n10.0.0.7,M\xFCller\n")} // as a spreadsheet may save it
-	if text, err := c.ReadInput(); err != nil || text != "address,owner\n10.0.0.7,Müller" {
+	const table = "address,owner\n10.0.0.7,M\xFCller\n" // as a spreadsheet may save it
+	c := &Invocation{In: strings.NewReader(table)}
+	if text, err := (&NamedFlags{Encoding: "windows-1252"}).ReadInput(c); err != nil || text != "address,owner\n10.0.0.7,Müller" {
+		t.Error(text, err)
+	}
+	c.In = strings.NewReader(table)
+	_, err := (&NamedFlags{}).ReadInput(c)
+	if e, is := errors.AsType[*model.Error](err); !is || !strings.Contains(e.Detail, "line 2") || !strings.Contains(e.Remedy, "--encoding") {
+		t.Error(err)
+	}
+	c.In = strings.NewReader("\uFEFFsecret\r\n") // as PowerShell saves it
+	if text, err := c.ReadInput(); err != nil || text != "secret" {
 		t.Error(text, err)
 	}
 	c.In = strings.NewReader("M\xFCller\n") // a password

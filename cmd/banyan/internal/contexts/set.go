@@ -65,7 +65,7 @@ hold back the others, and makes the exit code nonzero. Secrets cannot be argumen
 				return setSelection(c, cmd, args, &selection, &named, &queue)
 			}
 			hasAssignments := len(args) > 1 && !strings.Contains(args[0], ":") && strings.Contains(args[1], "=")
-			if named != (cli.NamedFlags{}) || hasAssignments {
+			if named.Values+named.Secret != "" || hasAssignments {
 				return setSeveral(c, cmd, args, &named, &queue, expected)
 			}
 			address, err := cli.ParseAddress(cmd, args[0])
@@ -93,7 +93,7 @@ hold back the others, and makes the exit code nonzero. Secrets cannot be argumen
 					return cli.Usagef(cmd, "%v", err)
 				}
 			case args[1] == "-":
-				text, err := c.ReadInput()
+				text, err := named.ReadInput(c)
 				if err != nil {
 					return err
 				}

@@ -107,7 +107,7 @@ func isPath(p model.Pattern) bool { return !strings.Contains(p.String(), "*") }
 // readSelectionValues reads the new values. exposed names those that were given as arguments, where
 // other users of the machine can see them.
 func readSelectionValues(c *cli.Invocation, cmd *cobra.Command, pairs []string, flags *cli.NamedFlags, file string) (given cli.Named, exposed []string, err error) {
-	if given, err = (&cli.NamedFlags{Values: flags.Values}).Read(c, cmd, pairs); err != nil {
+	if given, err = (&cli.NamedFlags{Values: flags.Values, Encoding: flags.Encoding}).Read(c, cmd, pairs); err != nil {
 		return given, nil, err
 	}
 	typed := given
@@ -130,7 +130,7 @@ func readSelectionValues(c *cli.Invocation, cmd *cobra.Command, pairs []string, 
 		if _, twice := hidden[name]; twice || flags.Values == "-" {
 			return given, nil, cli.Usagef(cmd, "%s is given twice", name)
 		}
-		if hidden[name], err = readSecret(c, name); err != nil {
+		if hidden[name], err = readSecret(c, flags, name); err != nil {
 			return given, nil, err
 		}
 	}
@@ -151,10 +151,10 @@ func readSelectionValues(c *cli.Invocation, cmd *cobra.Command, pairs []string, 
 }
 
 // readSecret reads standard input. At a terminal it prompts twice, with echo off.
-func readSecret(c *cli.Invocation, name string) (string, error) {
+func readSecret(c *cli.Invocation, flags *cli.NamedFlags, name string) (string, error) {
 	terminal := c.Typist()
 	if terminal == nil {
-		return c.ReadInput()
+		return flags.ReadInput(c)
 	}
 	defer func() { c.Began = time.Now() }() // typing does not count towards --timeout
 

@@ -71,7 +71,9 @@ func (r *reader) isNamed(column int, names []string) bool {
 
 // argument returns what selects a column in a flag: its name, or its number if that name would not do.
 func (r *reader) argument(column int) string {
-	if name := r.table.Header[column].Text; len(name) <= maxQuoted && len(r.table.Find(name)) == 1 {
+	name := r.table.Header[column].Text
+	isLegible := len(name) <= maxQuoted && !strings.ContainsRune(name, unicode.ReplacementChar)
+	if isLegible && len(r.table.Find(name)) == 1 {
 		return name
 	}
 	return strconv.Itoa(column + 1)

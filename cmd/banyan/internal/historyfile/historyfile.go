@@ -113,12 +113,8 @@ func Parse(source []byte, o Options) (*File, error) {
 		start: noMoment, end: noMoment, levels: map[string]string{}, contents: map[int]content{},
 	}
 	maps.Copy(r.levels, o.Statuses)
-	if err := r.open(source); err != nil {
-		return nil, err
-	}
-
 	for _, step := range []func() error{
-		r.assignFlags, r.findValue, r.findTimes, r.findQuality, r.selectTag, r.findUnit, r.findFactor, r.noteColumns,
+		func() error { return r.open(source) }, r.assignFlags, r.findValue, r.findTimes, r.findQuality, r.selectTag, r.findUnit, r.findFactor, r.noteColumns,
 		r.dropEmptyRows, r.checkStatuses, r.readSamples, r.resolveDuplicates,
 	} {
 		if err := step(); err != nil {

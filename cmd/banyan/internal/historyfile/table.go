@@ -2,6 +2,7 @@ package historyfile
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -26,12 +27,10 @@ func (r *reader) open(source []byte) error {
 		wanted = []string{r.Column}
 	}
 	text, err := sheet.Read(source, sheet.Options{Encoding: r.Encoding, Sheet: r.Sheet, Columns: wanted, Milliseconds: true})
-	if err != nil && sheet.IsWorkbook(source) && strings.Contains(err.Error(), "name one") {
-		return invalid.Input("", "%w (--sheet)", err)
-	} else if err != nil && strings.Contains(err.Error(), "not UTF-8") {
-		return invalid.Input("", "%w, or give --encoding", err)
+	if errors.Is(err, sheet.ErrEncoding) && !strings.Contains(text, "\x00") { // its digits are legible
+		r.ask(sheet.WithFlag(err))
 	} else if err != nil {
-		return err
+		return sheet.WithFlag(err)
 	}
 	if r.table, err = model.SplitSheet(text, wanted); err != nil {
 		return err

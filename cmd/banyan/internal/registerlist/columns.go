@@ -80,7 +80,7 @@ func (c *converter) readTable(source []byte) error {
 	}
 	text, err := sheet.Read(source, o)
 	if err != nil {
-		return err
+		return sheet.WithFlag(err)
 	}
 	if c.table, err = model.ParseSheet(text, wanted); err != nil {
 		return err

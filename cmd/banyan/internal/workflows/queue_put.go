@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"banyan/cmd/banyan/internal/cli"
+	"banyan/internal/text/charset"
 	"banyan/model"
 
 	"github.com/spf13/cobra"
@@ -136,8 +137,8 @@ func batchLines(from io.Reader, send func(lines []string) error) error {
 		if what := "line " + strconv.Itoa(number); errors.Is(err, bufio.ErrBufferFull) {
 			err = checkBody(what, string(raw))
 		} else if err == nil || errors.Is(err, io.EOF) {
-			if number == 1 {
-				line = strings.TrimPrefix(line, "\uFEFF")
+			if number == 1 && utf8.ValidString(line) { // checkBody refuses any other
+				line, _ = charset.Decode(line, charset.UTF8)
 			}
 			if problem := checkBody(what, line); problem != nil {
 				err = problem

@@ -1,15 +1,14 @@
 package workflows
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"banyan/cmd/banyan/internal/cli"
+	"banyan/internal/text/charset"
 	"banyan/model"
 	"banyan/proto/apiv1"
 
@@ -286,8 +285,9 @@ It needs the right configure on /system and /tasks, or with --task only on that 
 }
 
 func scriptText(source []byte) (string, error) {
-	if !utf8.Valid(source) || bytes.IndexByte(source, 0) >= 0 {
+	text, ok := charset.Decode(string(source), charset.UTF8)
+	if !ok || strings.Contains(text, "\x00") {
 		return "", &model.Error{Kind: model.KindInvalid, Detail: "the script is not UTF-8 text", Remedy: "save it as UTF-8"}
 	}
-	return string(source), nil
+	return text, nil
 }

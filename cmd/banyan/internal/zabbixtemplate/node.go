@@ -11,6 +11,7 @@ import (
 	"sort"
 	"strings"
 
+	"banyan/internal/text/charset"
 	"banyan/internal/text/yamlfile"
 
 	"go.yaml.in/yaml/v4"
@@ -96,7 +97,9 @@ func parseExport(file string, source []byte) (*node, error) {
 		r.Add(yamlfile.Start, "export fewer templates at a time", "the file has more than %d bytes", MaxBytes)
 		return nil, r.Err()
 	}
-	source = bytes.TrimPrefix(source, []byte("\ufeff"))
+	if text, ok := charset.Decode(source, charset.UTF8); ok { // otherwise each parser names the line
+		source = text
+	}
 	root := &node{}
 	switch start := bytes.TrimSpace(source); {
 	case bytes.HasPrefix(start, []byte("<")):
