@@ -210,8 +210,8 @@ func (r *reader) keepRows(rows [][]model.Cell) {
 // mayHaveValues reports whether a column has no name or content that gives it another role.
 func (r *reader) mayHaveValues(column int) bool {
 	first := r.firstFilledCell(column)
-	isTimes := column == r.key || isTimeOrInterval(first) || r.holdsClocks(column) || r.isNamed(column, slices.Concat(timeNames, offsetNames))
-	return !isTimes && !r.isNamed(column, slices.Concat(unitNames, factorNames, qualityNames, statusNames))
+	isTimes := column == r.key || isTimeOrInterval(first) || r.holdsClocks(column)
+	return !isTimes && !r.isNamed(column, slices.Concat(timeNames, offsetNames, unitNames, factorNames, qualityNames, statusNames))
 }
 
 // holdsReadings reports whether a column has numbers, and does not merely name the meter.
@@ -276,7 +276,8 @@ func (r *reader) related(columns []int, names []string) []int {
 		return columns
 	}
 
-	followValues := r.value < columns[0] || len(r.unassignedColumns(func(i int) bool { return i < columns[0] && r.mayHaveValues(i) && r.holdsReadings(i) })) > 0
+	hasValuesBefore := func(i int) bool { return i < columns[0] && r.mayHaveValues(i) && r.holdsReadings(i) }
+	followValues := r.value < columns[0] || len(r.unassignedColumns(hasValuesBefore)) > 0
 	if next := slices.IndexFunc(columns, func(i int) bool { return i > r.value }); followValues && next >= 0 {
 		return columns[next : next+1]
 	}
@@ -306,6 +307,9 @@ func (r *reader) noteColumns() error {
 	times := r.quotedName(r.time)
 	if r.clock >= 0 {
 		times += " and " + r.quotedName(r.clock)
+	}
+	if r.offset >= 0 {
+		times += " with the zones of " + r.quotedName(r.offset)
 	}
 	if !r.unfolded {
 		r.note("Times are from " + times + ", values from " + r.quotedName(r.value) + ".")

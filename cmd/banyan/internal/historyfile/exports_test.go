@@ -10,6 +10,8 @@ func TestAUnitInTheNameOfAColumnCounts(t *testing.T) {
 		{"Wh", "kWh", "=5.5"}, {"Energy_Wh", "kWh", "=5.5"}, {"energy_wh", "kWh", "=5.5"}, {"Energie in kWh", "MWh", "=5.5"}, {"Leistung in W", "kW", "=5.5"},
 		{"Energy/Wh", "kWh", "=5.5"}, {"Flow l/h", "m³/h", "=5.5"}, {"KWH", "kWh", "=5500"}, {"Hall A", "kWh", "=5500"}, {"Energy Wh", "", "=5500"},
 		{"Phase W", "kW", "with --unit"}, {"Load kW", "kWh", "with --unit"},
+		{"Gas_Therms", "kWh", "with --unit"}, {"Usage CCF", "m³", "with --unit"}, {"Heat in Mcal", "kWh", "with --unit"}, {"Water gal", "gal", "=5500"},
+		{"Water Liter", "m³", "=5.5"}, {"Watt hours", "kWh", "=5.5"}, {"Power Watts", "kW", "=5.5"}, {"Энергия Вт·ч", "kWh", "=5.5"}, {"Énergie (en Wh)", "kWh", "=5.5"},
 	} {
 		if got := read("time,"+c[0]+"¶2025-11-13,5500", Options{VariableUnit: c[1]}); !strings.HasSuffix(got, c[2]) {
 			t.Errorf("%s into %s: got %s, want %s", c[0], c[1], got, c[2])

@@ -53,6 +53,9 @@ func TestTablesAreFoundAsAPersonWould(t *testing.T) {
 		{"time;value;Validation status¶2025-11-13;1;Valid¶2025-11-14;2;Estimated¶2025-11-15;3;Messwert ungültig", Options{}, "11-13T00:00=1 11-14T00:00=2/uncertain 11-15T00:00=3/bad"},
 		{"time;value;;¶2025-11-13;1;;¶2025-11-14;2;berechnet;", Options{}, "11-13T00:00=1 11-14T00:00=2/uncertain"},
 		{"time;a;Geschat?;b;Geschat?¶2025-11-13;1;N;2;Y", Options{Column: "b"}, "11-13T00:00=2/uncertain"},
+		{"time;value;Herkunft¶2025-11-13;1;Fernablesung¶2025-11-14;2;geschätzt", Options{}, `--status "Fernablesung=good"`},
+		{"time;value;Herkunft¶2025-11-13;1;Fern¶2025-11-14;2;geschätzt", Options{Statuses: map[string]string{"Fern": good}}, "11-13T00:00=1 11-14T00:00=2/uncertain"},
+		{"time;value;Art¶2025-11-13;1;M¶2025-11-14;2;E", Options{Statuses: map[string]string{"M": good, "E": uncertain}}, "11-13T00:00=1 11-14T00:00=2/uncertain"},
 		{"time;value;status¶2025-11-13;1;not valid", Options{}, `--status "not valid=good"`},
 		{"time;value;status¶2025-11-13;1;E", Options{Statuses: map[string]string{"E": uncertain}}, "11-13T00:00=1/uncertain"},
 
@@ -66,6 +69,19 @@ func TestTablesAreFoundAsAPersonWould(t *testing.T) {
 		if isError := strings.HasPrefix(got, "line "); got != c.want && (!isError || !strings.Contains(got, c.want)) {
 			t.Errorf("%s:\ngot  %s\nwant %s", c.source, got, c.want)
 		}
+	}
+}
+
+func TestAnotherEncodingHidesNoOtherQuestion(t *testing.T) {
+	const source = "Zeit;Z\xe4hler 1;Z\xe4hler 2¶13.11.2025;1;2"
+	got := readWith(source, Options{})
+	for _, part := range []string{"line 1: this line is not UTF-8", "--encoding", "(column 3) with --column", "--zone"} {
+		if !strings.Contains(got, part) {
+			t.Errorf("%s is not named: %s", part, got)
+		}
+	}
+	if got := read(source, Options{Encoding: "windows-1252", Column: "Zähler 2"}); got != "11-13T00:00=2" {
+		t.Error(got)
 	}
 }
 

@@ -1,6 +1,7 @@
 package historyfile
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -49,14 +50,24 @@ func statusPhrase(text string) string {
 	return ""
 }
 
-// isStatus reports whether a column says how far values can be trusted, by its name or by all its texts.
+// isStatus reports whether a column says how far values can be trusted: by its name, by all its texts, or by
+// any that casts doubt on a value.
 func (r *reader) isStatus(column int) bool {
 	names := slices.Concat(qualityNames, statusNames)
 	if r.isNamed(column, names) || slices.ContainsFunc(wordsOf(r.table.Header[column].Text), func(word string) bool { return slices.Contains(names, word) }) {
 		return true
 	}
+
 	texts, _ := r.distinct(column)
-	return !slices.ContainsFunc(texts, func(text string) bool { return text != "" && statusPhrase(text) == "" })
+	allKnown := true
+	for _, text := range texts {
+		level := cmp.Or(r.Statuses[text], statusPhrase(text))
+		if level != "" && level != good {
+			return true
+		}
+		allKnown = allKnown && (text == "" || level == good)
+	}
+	return allKnown
 }
 
 // flagLevel returns the quality for which a yes in a column stands, or "" if it is no such column.
@@ -101,9 +112,10 @@ func (r *reader) qualityFromFlags(row []model.Cell) (level string) {
 		text := row[i].Text
 		flag, err := r.table.Value(model.TypeBool, i, text)
 		isNo := err == nil && !flag.Bool() || slices.Contains([]string{"nein", "nee", "non", "-"}, strings.ToLower(text))
+		isInvalid := isNo || statusPhrase(text) == bad
 		switch meaning := r.flagLevel(i); {
 		case text == "":
-		case meaning == good && (isNo || statusPhrase(text) == bad), meaning == bad && !isNo:
+		case meaning == good && isInvalid, meaning == bad && !isNo:
 			return bad
 		case meaning == uncertain && !isNo:
 			level = uncertain

@@ -26,14 +26,18 @@ func (r *reader) recurs(column int) bool {
 
 // isNamedAsTag reports whether a column's name says that it has the variable of each row.
 func (r *reader) isNamedAsTag(column int) bool {
-	return r.isNamed(column, tagNames) && (!r.isWide() || !isNumber(r.firstFilledCell(column)) || r.recurs(column))
+	mayBeValues := r.isWide() && isNumber(r.firstFilledCell(column)) && !r.recurs(column)
+	return r.isNamed(column, tagNames) && !mayBeValues
 }
 
 // mayBeTag reports whether a column repeats a few names beside a column of values with a generic name.
 func (r *reader) mayBeTag(column int) bool {
 	first := r.firstFilledCell(column)
 	mayIdentify := !isNumber(first) || strings.HasSuffix(normalizeName(r.table.Header[column].Text), "id")
-	return !r.isWide() && mayIdentify && r.mayHaveValues(column) && !r.isStatus(column) && r.recurs(column)
+	if r.isWide() || !mayIdentify {
+		return false
+	}
+	return r.mayHaveValues(column) && !r.isStatus(column) && r.recurs(column)
 }
 
 // repeats counts the rows that have the time of an earlier one, and its text in a column, which may be -1.

@@ -14,10 +14,16 @@ import (
 
 var (
 	unitNames = strings.Fields(`unit units uom engunits einheit maßeinheit unité unidad unità eenheid jednostka`)
-	// unitSpellings are what exports write for the units of energy, in lower case.
-	unitSpellings = map[string]string{"wh": "Wh", "kwh": "kWh", "mwh": "MWh", "kw": "kW", "m3": "m³"}
+	// unitSpellings are what exports write for the units of meters, in lower case.
+	unitSpellings = map[string]string{
+		"wh": "Wh", "kwh": "kWh", "mwh": "MWh", "kw": "kW", "m3": "m³", "watt": "W", "watts": "W", "kilowatt": "kW", "kilowatts": "kW",
+		"wattstunden": "Wh", "kilowattstunden": "kWh", "вт·ч": "Wh", "квт·ч": "kWh", "liter": "l", "liters": "l", "litre": "l", "litres": "l",
+	}
+	// localUnits cannot be converted, since their sizes differ between places.
+	localUnits = strings.Fields(`therm therms btu kbtu mmbtu ccf mcf hcf gal gallon gallons kgal ton tons kcal gcal гкал`)
 
-	unitWords   = strings.NewReplacer("kilowatt-hours", "kWh", "kilowatts", "kW")
+	wattHours   = lazyregexp.New(`(?i)(?:(k)ilo)?watt[- ]?hours?`)
+	unitAtEnd   = lazyregexp.New(`\s(?:in|en) (\S+)$`)
 	nameToken   = lazyregexp.New(`[^\s_.,:;()\[\]"=-]+`)
 	camelSuffix = lazyregexp.New(`\p{Ll}([KM]?W[Hh]|K[Ww][Hh]?)$`)
 )
@@ -25,6 +31,9 @@ var (
 // spelledUnit returns the unit that a text is, or "".
 func spelledUnit(text string) string {
 	if units.Known(text) {
+		return text
+	}
+	if slices.Contains(localUnits, strings.ToLower(text)) {
 		return text
 	}
 	return unitSpellings[strings.ToLower(text)]
@@ -78,6 +87,8 @@ func (r *reader) findUnitInHeader() {
 	unit, certain := r.unitIn(name)
 	if m := bracketed.FindStringSubmatch(name); unit == "" && m != nil {
 		unit, certain = m[1], true // it is refused if it is none
+	} else if m := unitAtEnd.FindStringSubmatch(name); unit == "" && m != nil {
+		unit = m[1]
 	}
 	if normalizeName(name) == normalizeName(r.Variable) && !bracketed.MatchString(name) {
 		unit = ""
@@ -117,16 +128,18 @@ func reversed(texts []string) []string {
 // certain is false if it could also be an ordinary word, as in "Phase W", or if the name has several.
 func (r *reader) unitIn(name string) (unit string, certain bool) {
 	var fitting, others []string
-	tokens := nameToken.FindAllString(unitWords.Replace(name), -1)
+	tokens := nameToken.FindAllString(wattHours.ReplaceAllString(name, "${1}Wh"), -1)
 	for i, token := range tokens {
 		found := cmp.Or(spelledUnit(token), spelledUnit(token[strings.LastIndex(token, "/")+1:]))
 		if m := camelSuffix.FindStringSubmatch(token); found == "" && m != nil {
 			found = spelledUnit(m[1])
 		}
 
-		isWord := utf8.RuneCountInString(found) == 1 || found == "min"
-		isMarked := i > 0 && tokens[i-1] == "in" || strings.Contains(name, "("+token+")") || strings.Contains(name, "["+token+"]")
-		isOfMeters := units.Compatible(found, "Wh") || units.Compatible(found, "W") || units.Compatible(found, "m³")
+		isSpelledOut := unitSpellings[strings.ToLower(token)] != ""
+		isWord := utf8.RuneCountInString(found) == 1 && !isSpelledOut || found == "min"
+		isBracketed := strings.Contains(name, "("+token+")") || strings.Contains(name, "["+token+"]")
+		isMarked := isBracketed || i > 0 && tokens[i-1] == "in"
+		isOfMeters := !units.Known(found) || slices.ContainsFunc([]string{"Wh", "W", "m³"}, func(unit string) bool { return units.Compatible(found, unit) })
 		switch {
 		case found == "":
 		case units.Compatible(found, r.VariableUnit):
@@ -153,7 +166,8 @@ func (r *reader) convert(row []model.Cell, value model.Value) (model.Value, erro
 		if unit != "" && unit != "-" {
 			r.firstUnit = cmp.Or(r.firstUnit, unit)
 		}
-		if r.VariableUnit == "" && unit != "" && unit != r.firstUnit {
+		changes := unit != "" && unit != r.firstUnit
+		if r.VariableUnit == "" && changes {
 			return value, invalidRow(row, "the unit changes from %.20q to %.20q, and the variable has none to convert to: give --unit to take the numbers as they are", r.firstUnit, unit)
 		}
 	}
