@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"strings"
 
+	"banyan/internal/text/dialect"
 	"banyan/internal/text/severity"
 	"banyan/model"
 )
@@ -114,12 +115,13 @@ func (c *lineParser) apacheTime(text string) (model.Time, bool) {
 	if separated := text[3] == ' ' && text[7] == ' ' && text[10] == ' '; !separated {
 		return 0, false
 	}
-	hour, min, second, ok := timeOfDay(text[11:19])
-	nanoseconds, year := fraction(text[19:])
+	hour, min, second, ok := dialect.Clock(text[11:19])
+	nanoseconds, n := dialect.Fraction(text[19:])
+	year := text[19+n:]
 	if !ok || len(year) != 5 || year[0] != ' ' {
 		return 0, false
 	}
-	return c.instant(minute{year: number(year[1:]), month: monthOf(text[4:7]), day: number(text[8:10]), hour: hour, minute: min}, second, nanoseconds, false)
+	return c.instant(minute{year: number(year[1:]), month: dialect.Month(text[4:7]), day: number(text[8:10]), hour: hour, minute: min}, second, nanoseconds, false)
 }
 
 // apacheAccess parses the common and the combined log format, with an optional virtual host before
@@ -192,12 +194,12 @@ func (c *lineParser) accessTime(text string) (model.Time, bool) {
 	if !dateSeparated || !timeSeparated {
 		return 0, false
 	}
-	hour, min, second, ok := timeOfDay(text[12:20])
-	ahead, known := offset(text[21:])
+	hour, min, second, ok := dialect.Clock(text[12:20])
+	ahead, known := dialect.ParseOffset(text[21:])
 	if !ok || !known {
 		return 0, false
 	}
-	t, ok := c.instant(minute{year: number(text[7:11]), month: monthOf(text[3:6]), day: number(text[:2]), hour: hour, minute: min}, second, 0, true)
+	t, ok := c.instant(minute{year: number(text[7:11]), month: dialect.Month(text[3:6]), day: number(text[:2]), hour: hour, minute: min}, second, 0, true)
 	return t - model.Time(ahead)*1e9, ok
 }
 

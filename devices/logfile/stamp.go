@@ -64,9 +64,8 @@ func (c *lineParser) findEpochOrClock(text string) timeMatch {
 	if end != 10 && end != 13 || text[0] == '0' {
 		return timeMatch{}
 	}
-	if _, rest := fraction(text[end:]); len(rest) < len(text)-end {
-		end = len(text) - len(rest)
-	}
+	_, decimals := dialect.Fraction(text[end:])
+	end += decimals
 	if end < len(text) && isWordByte(text[end]) {
 		return timeMatch{}
 	}
@@ -119,11 +118,7 @@ func (r *stampReader) oneOf(characters string) byte {
 
 // month consumes the first three letters of a month's name.
 func (r *stampReader) month() bool {
-	if r.at+3 > len(r.text) {
-		return false
-	}
-	name := r.text[r.at : r.at+3]
-	if r.day.month = monthOf(string([]byte{name[0] &^ 0x20, name[1] | 0x20, name[2] | 0x20})); r.day.month == 0 {
+	if r.day.month = dialect.Month(r.text[r.at:]); r.day.month == 0 {
 		return false
 	}
 	r.at += 3
@@ -228,7 +223,7 @@ func (r *stampReader) resolveOrder(c *lineParser, first, second, third int, sepa
 // wordedDate parses "Sat Jan 10" and "Jan 10, 2026". The year may also follow the time of day.
 func (r *stampReader) wordedDate(c *lineParser) (ok bool) {
 	if !r.month() {
-		if at := strings.IndexByte(r.text[:min(len(r.text), 5)], ' '); at < 3 || !strings.Contains("Mon Tue Wed Thu Fri Sat Sun ", r.text[:3]+" ") {
+		if at := strings.IndexByte(r.text[:min(len(r.text), 5)], ' '); at < 3 || !dialect.IsWeekday(r.text) {
 			return false
 		} else if r.at = at + 1; r.at < len(r.text) && r.text[r.at]-'0' <= 9 {
 			return r.shortDate(c) // Sat, 10 Jan 2026
@@ -278,7 +273,7 @@ func (r *stampReader) clock() (ok bool) {
 	start := r.at
 	if r.oneOf(".,:") != 0 {
 		if _, ok := r.digits(1, 9); ok {
-			r.nanoseconds, _ = fraction("." + r.text[start+1:r.at])
+			r.nanoseconds, _ = dialect.Fraction("." + r.text[start+1:r.at])
 		} else {
 			r.at = start
 		}

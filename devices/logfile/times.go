@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"banyan/internal/text/dialect"
 	"banyan/model"
 )
 
@@ -88,84 +89,12 @@ func (c *lineParser) yearOf(month, day int) int {
 	return year
 }
 
-const months = "JanFebMarAprMayJunJulAugSepOctNovDec"
-
-// monthOf returns the number of a month from its first three letters in English, or 0.
-func monthOf(text string) int {
-	if len(text) != 3 {
-		return 0
-	}
-	for i := 0; i < len(months); i += 3 {
-		if months[i:i+3] == text {
-			return i/3 + 1
-		}
-	}
-	return 0
-}
-
 // number parses a text of digits, the first of which may be a space. It returns -1 for other text.
 func number(text string) int {
-	n := 0
-	for i := range len(text) {
-		d := text[i] - '0'
-		if d > 9 {
-			if i == 0 && text[0] == ' ' && len(text) > 1 {
-				continue
-			}
-			return -1
-		}
-		n = 10*n + int(d)
+	if n, ok := dialect.Digits(strings.TrimPrefix(text, " ")); ok || text == "" {
+		return n
 	}
-	return n
-}
-
-// timeOfDay reads "15:04:05".
-func timeOfDay(text string) (hour, minute, second int, ok bool) {
-	if len(text) != 8 || text[2] != ':' || text[5] != ':' {
-		return 0, 0, 0, false
-	}
-	hour = number(text[:2])
-	minute = number(text[3:5])
-	second = number(text[6:])
-	return hour, minute, second, hour >= 0 && minute >= 0 && second >= 0
-}
-
-// fraction parses ".123456" or ",123", and returns the rest of the text.
-func fraction(text string) (nanoseconds int, rest string) {
-	hasPoint := len(text) >= 2 && (text[0] == '.' || text[0] == ',')
-	if !hasPoint || text[1]-'0' > 9 {
-		return 0, text
-	}
-	unit, i := 100_000_000, 1
-	for ; i < len(text) && text[i]-'0' <= 9; i++ {
-		nanoseconds += int(text[i]-'0') * unit
-		unit /= 10
-	}
-	return nanoseconds, text[i:]
-}
-
-// offset parses a UTC offset, "Z", "+02:00", "+0200" or "+02", as seconds east of UTC.
-func offset(text string) (seconds int, ok bool) {
-	if text == "Z" || text == "z" {
-		return 0, true
-	}
-	if len(text) == 6 && text[3] == ':' {
-		text = text[:3] + text[4:]
-	}
-	validLength := len(text) == 3 || len(text) == 5
-	if !validLength || text[0] != '+' && text[0] != '-' {
-		return 0, false
-	}
-	hours, minutes := number(text[1:3]), number(text[3:])
-	numeric := hours >= 0 && minutes >= 0
-	if !numeric || hours > 23 || minutes > 59 {
-		return 0, false
-	}
-	seconds = hours*3600 + minutes*60
-	if text[0] == '-' {
-		seconds = -seconds
-	}
-	return seconds, true
+	return -1
 }
 
 // rfc3164Time parses "Jan  2 15:04:05", which has 15 bytes and no year.
@@ -173,8 +102,8 @@ func (c *lineParser) rfc3164Time(text string) (model.Time, bool) {
 	if len(text) != 15 || text[3] != ' ' || text[6] != ' ' {
 		return 0, false
 	}
-	month, day := monthOf(text[:3]), number(text[4:6])
-	hour, min, second, ok := timeOfDay(text[7:])
+	month, day := dialect.Month(text[:3]), number(text[4:6])
+	hour, min, second, ok := dialect.Clock(text[7:])
 	if !ok || month == 0 || day < 1 {
 		return 0, false
 	}
@@ -195,12 +124,13 @@ func (c *lineParser) iso(text string) (model.Time, bool) {
 	year := number(text[:4])
 	month := number(text[5:7])
 	day := number(text[8:10])
-	hour, min, second, ok := timeOfDay(text[11:19])
+	hour, min, second, ok := dialect.Clock(text[11:19])
 	numericDate := year >= 0 && month >= 0 && day >= 0
 	if !ok || !numericDate {
 		return 0, false
 	}
-	nanoseconds, zone := fraction(text[19:])
+	nanoseconds, n := dialect.Fraction(text[19:])
+	zone := text[19+n:]
 	if len(zone) > 1 && zone[0] == ' ' {
 		zone = zone[1:]
 	}
@@ -208,7 +138,7 @@ func (c *lineParser) iso(text string) (model.Time, bool) {
 	if zone == "" {
 		return c.instant(m, second, nanoseconds, false)
 	}
-	ahead, ok := offset(zone)
+	ahead, ok := dialect.ParseOffset(zone)
 	if !ok {
 		return 0, false
 	}

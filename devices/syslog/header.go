@@ -6,6 +6,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"banyan/internal/text/dialect"
 	"banyan/model"
 )
 
@@ -290,7 +291,7 @@ func cutLongTag(text string) (name, process, rest string) {
 		return "", "", text
 	}
 	process, rest, found := strings.Cut(text[start+1:], "]:")
-	_, numeric := digits(process)
+	_, numeric := dialect.Digits(process)
 	separated := rest == "" || rest[0] == ' '
 	if !found || !numeric || !separated {
 		return "", "", text
@@ -333,7 +334,7 @@ func huaweiCodeOf(text string) string {
 		return ""
 	}
 	end := strings.IndexAny(text, "([: ")
-	if _, versioned := digits(text[2:4]); !versioned || end < 4 || end > maxWord {
+	if _, versioned := dialect.Digits(text[2:4]); !versioned || end < 4 || end > maxWord {
 		return ""
 	}
 	if strings.Count(text[:end], "/") != 2 || !isHost(text[4:end]) {

@@ -88,9 +88,9 @@ func pairedTime(day, clock, zoneName string, zone *time.Location, now time.Time)
 	if len(day) != 10 || !d.takeClock() {
 		return parsedTime{}
 	}
-	d.year, _ = digits(day[:4])
-	d.month, _ = digits(day[5:7])
-	d.day, _ = digits(day[8:])
+	d.year, _ = dialect.Digits(day[:4])
+	d.month, _ = dialect.Digits(day[5:7])
+	d.day, _ = dialect.Digits(day[8:])
 	if d.year < 1970 || d.year > 2200 {
 		return parsedTime{}
 	}

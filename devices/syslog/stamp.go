@@ -112,14 +112,11 @@ func (d *dateParser) takeWorded() bool {
 	d.cisco = d.skip("*.") || d.cisco
 	d.takeYear(0)
 	d.yearFirst = d.year != 0
-	if d.month = monthOf(d.text[d.n:]); d.month == 0 {
-		if !isWeekday(d.text[d.n:]) {
-			return false
-		}
-		d.n += 4
-		if d.month = monthOf(d.text[d.n:]); d.month == 0 {
-			return false
-		}
+	if rest := d.text[d.n:]; dialect.IsWeekday(rest) && strings.HasPrefix(rest[3:], " ") {
+		d.n += len("Sun ")
+	}
+	if d.month = dialect.Month(d.text[d.n:]); d.month == 0 {
+		return false
 	}
 	d.n += 3
 	if d.blanks() == 0 {
@@ -136,7 +133,7 @@ func (d *dateParser) takeWorded() bool {
 		return false
 	}
 	if rest := d.text[d.n:]; len(rest) > 4 && rest[0] == ':' && rest[4] == ' ' { // H3C's milliseconds
-		if milliseconds, ok := digits(rest[1:4]); ok {
+		if milliseconds, ok := dialect.Digits(rest[1:4]); ok {
 			d.nanosecond, d.n = milliseconds*1e6, d.n+4
 		}
 	}
@@ -163,7 +160,7 @@ func (d *dateParser) takeYear(before int) {
 	if after := rest[before+4:]; after[0] != ' ' && (before == 0 || !strings.HasPrefix(after, ": ")) {
 		return
 	}
-	year, ok := digits(rest[before : before+4])
+	year, ok := dialect.Digits(rest[before : before+4])
 	if !ok || year < 1970 || year > 2200 {
 		return
 	}
@@ -177,11 +174,11 @@ func (d *dateParser) takeYear(before int) {
 // takeClock reads 22:14:15 with or without a fraction.
 func (d *dateParser) takeClock() bool {
 	var ok bool
-	if d.hour, d.minute, d.second, ok = clock(d.text[d.n:]); !ok {
+	if d.hour, d.minute, d.second, ok = dialect.Clock(d.text[d.n:]); !ok {
 		return false
 	}
 	d.n += 8
-	nanosecond, n := fraction(d.text[d.n:])
+	nanosecond, n := dialect.Fraction(d.text[d.n:])
 	d.nanosecond = nanosecond
 	d.n += n
 	return true
@@ -194,7 +191,7 @@ func yearFollows(text string) bool {
 	if text[5] != ' ' && !strings.HasPrefix(text[5:], ": ") {
 		return false
 	}
-	_, ok := digits(text[1:5])
+	_, ok := dialect.Digits(text[1:5])
 	return ok
 }
 
@@ -265,16 +262,4 @@ func (d *dateParser) number(maxLength int) (value int, ok bool) {
 		d.n++
 	}
 	return value, ok
-}
-
-func monthOf(text string) int {
-	if len(text) < 4 || text[3] != ' ' {
-		return 0
-	}
-	name := [4]byte{text[0] &^ 0x20, text[1] | 0x20, text[2] | 0x20, ' '} // Dell and Netgear write JAN
-	return (strings.Index("Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec ", string(name[:])) + 4) / 4
-}
-
-func isWeekday(text string) bool {
-	return len(text) > 4 && text[3] == ' ' && strings.Contains("Mon Tue Wed Thu Fri Sat Sun ", text[:4])
 }

@@ -3,11 +3,11 @@ package mapping
 import (
 	"encoding/json"
 	"errors"
-	"math"
 	"strconv"
 	"strings"
 	"time"
 
+	"banyan/internal/text/dialect"
 	"banyan/internal/text/lazyregexp"
 	"banyan/model"
 
@@ -111,41 +111,15 @@ func repairJSON(text string) string {
 // parseTime reads ISO 8601, or a number since 1970 whose unit follows from its size. A time without an
 // offset needs a zone. One before 2000 is uncertain: the device's clock is not set, or it is an uptime.
 func parseTime(text string, zone *time.Location) (model.Value, model.Quality, error) {
-	t, ok := epoch(PlainNumber(text))
-	text = strings.Replace(unquoted(text), " ", "T", 1)
-	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05 Z07:00", "2006-01-02T15:04:05 Z0700"} {
-		if parsed, err := time.Parse(layout, text); err == nil {
-			t, ok = parsed, true
-		}
+	if at, ok := dialect.ParseTime(unquoted(text), zone); ok {
+		return model.Instant(at), model.QualityGood, nil
 	}
-	if !ok && zone != nil {
-		parsed, err := time.ParseInLocation("2006-01-02T15:04:05", text, zone)
-		t, ok = parsed, err == nil
-	}
+	at, ok := dialect.UnixTime(PlainNumber(text))
 	switch {
-	case !ok || !time.Unix(0, t.UnixNano()).Equal(t):
-		return model.Value{}, model.QualityGood, model.Errorf(model.KindInvalid, "%.80q is not a time", text)
-	case t.Year() < 2000 && !strings.Contains(text, "T"):
-		return model.Instant(model.TimeOf(t)), model.Quality{Level: model.Uncertain, Reason: model.ReasonRange}, nil
+	case !ok || at < 0:
+		return model.Value{}, model.QualityGood, model.Errorf(model.KindInvalid, "%.80q is not a time", unquoted(text))
+	case at.Std().Year() < 2000:
+		return model.Instant(at), model.Quality{Level: model.Uncertain, Reason: model.ReasonRange}, nil
 	}
-	return model.Instant(model.TimeOf(t)), model.QualityGood, nil
-}
-
-// epoch reads a Unix time in seconds, milliseconds, microseconds or nanoseconds, depending on its size.
-func epoch(text string) (time.Time, bool) {
-	number, err := strconv.ParseFloat(text, 64)
-	if err != nil || !(number >= 0) {
-		return time.Time{}, false
-	}
-	unit := int64(time.Second)
-	for limit := 1e11; number >= limit && unit > 1; limit *= 1000 {
-		unit /= 1000
-	}
-	if number*float64(unit) >= math.MaxInt64 {
-		return time.Time{}, false
-	}
-	if whole, err := strconv.ParseInt(text, 10, 64); err == nil {
-		return time.Unix(0, whole*unit), true
-	}
-	return time.UnixMicro(int64(math.Round(number * float64(unit) / 1000))), true
+	return model.Instant(at), model.QualityGood, nil
 }

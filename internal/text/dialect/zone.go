@@ -113,3 +113,9 @@ func CutOffset(text string) (seconds, n int) {
 	}
 	return seconds, n
 }
+
+// ParseOffset parses a text that is Z, or an offset as for CutOffset.
+func ParseOffset(text string) (seconds int, ok bool) {
+	seconds, n := CutOffset(text)
+	return seconds, n > 0 && n == len(text) || text == "Z" || text == "z"
+}

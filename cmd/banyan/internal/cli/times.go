@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"banyan/cmd/banyan/internal/historyfile"
+	"banyan/internal/text/dialect"
 	"banyan/model"
 
 	"github.com/spf13/cobra"
@@ -32,8 +32,8 @@ func PastTime(cmd *cobra.Command, flag, text string) (string, error) {
 	if ago, err := model.ParseDuration(text); err == nil && ago >= 0 {
 		return model.TimeOf(time.Now().Add(-ago)).String(), nil
 	}
-	if t, ok := historyfile.ParseTime(text, time.Local); ok {
-		return t.UTC().Format(time.RFC3339Nano), nil
+	if t, ok := dialect.ParseTime(text, time.Local); ok {
+		return time.Unix(0, int64(t)).UTC().Format(time.RFC3339Nano), nil // Std would take 1970 for no time
 	}
 	return "", Usagef(cmd, "--%s %q: write a duration like 1h or 7d, or a time like 2026-01-02T03:04:05Z", flag, text)
 }

@@ -235,16 +235,3 @@ func FirstBatch(samples []Sample) int {
 	}
 	return len(samples)
 }
-
-// ParseTime reads RFC 3339 and its usual variants. zone applies where the text has none.
-func ParseTime(text string, zone *time.Location) (time.Time, bool) {
-	if len(text) > len(time.DateOnly) && text[len(time.DateOnly)] == ' ' {
-		text = text[:len(time.DateOnly)] + "T" + text[len(time.DateOnly)+1:]
-	}
-	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02T15:04", time.DateOnly, "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05Z07"} {
-		if t, err := time.ParseInLocation(layout, text, zone); err == nil {
-			return t, true
-		}
-	}
-	return time.Time{}, false
-}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"banyan/internal/text/dialect"
 	"banyan/internal/text/lazyregexp"
 )
 
@@ -148,10 +149,8 @@ func parseNumber(text string) (s stamp, ok bool) {
 	case err != nil || !isNumber(text):
 	case strings.Contains(text, "e+") && len(text) < 14: // a spreadsheet has cut off its digits
 	case n >= 1e8 && n < 1e19:
-		for n *= 1000; n >= 1e14; {
-			n /= 1000
-		}
-		return stamp{instant: time.UnixMilli(int64(n + 0.5))}, true
+		at, ok := dialect.UnixTime(strings.Replace(text, ",", ".", 1))
+		return stamp{instant: at.Std().Round(time.Millisecond)}, ok
 	case n >= 25569 && n < 100_000: // from 1970
 		day := time.Date(1899, 12, 30+int(n), 0, 0, 0, 0, time.UTC)
 		return stamp{date: [3]int{day.Year(), int(day.Month()), day.Day()}, orders: []string{"ymd"}, serial: true, clock: partOfDay(n-math.Floor(n), text)}, true
@@ -218,12 +217,11 @@ func (s *stamp) wall(order string) (time.Time, bool) {
 	return day.Add(s.clock), valid
 }
 
-var offsetText = lazyregexp.New(`^(?:utc|gmt)? ?([-+])(\d\d?):?([0-5]\d)?$`)
-
 // ParseZone reads the name of a time zone, or a fixed offset such as +01:00.
 func ParseZone(text string) (*time.Location, error) {
-	if m := offsetText.FindStringSubmatch(strings.ToLower(text)); m != nil && atoi(m[2]) <= 14 {
-		return time.FixedZone(text, atoi(m[1]+"1")*(atoi(m[2])*3600+atoi(m[3])*60)), nil
+	const maxOffset = 14 * 3600
+	if seconds, ok := dialect.ParseOffset(strings.TrimLeft(text, "UTCGMutcgm ")); ok && max(seconds, -seconds) <= maxOffset {
+		return time.FixedZone(text, seconds), nil
 	}
 	return time.LoadLocation(text)
 }

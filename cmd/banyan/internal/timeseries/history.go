@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"banyan/cmd/banyan/internal/cli"
-	"banyan/cmd/banyan/internal/historyfile"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
@@ -164,7 +163,7 @@ func printSamples(c *cli.Invocation, page *apiv1.HistoryResponse, heading bool) 
 	}
 	for _, s := range page.GetSamples() {
 		if !c.JSON {
-			at, _ := historyfile.ParseTime(s.GetTime(), time.UTC)
+			at, _ := time.Parse(time.RFC3339Nano, s.GetTime()) // the node has written it
 			t.Add(alignedTime(at), sampleValue(s), sampleQuality(s))
 		} else if err := c.PrintJSON(sampleJSON{s.GetTime(), s.GetValue().AsInterface(), s.GetQuality(), s.GetReason()}); err != nil {
 			return err

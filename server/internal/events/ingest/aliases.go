@@ -2,9 +2,7 @@ package ingest
 
 import (
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"banyan/internal/text/dialect"
 	"banyan/internal/text/severity"
@@ -111,54 +109,10 @@ func isReserved(name string) bool {
 func aliasTime(v model.Value) (model.Time, bool) {
 	text := v.String()
 	if v.Type() == model.TypeString && strings.Trim(text, "0123456789.") != "" {
-		return parseTimeText(text)
+		return dialect.ParseTime(text, nil)
 	}
-	at, ok := unixTime(text)
+	at, ok := dialect.UnixTime(text)
 	return at, ok && at > 1e17 // since 1973; smaller numbers are durations or counters
-}
-
-// layouts are the accepted time formats besides RFC 3339, without their zone.
-var layouts = [...]string{
-	"2006-01-02T15:04:05", "2006-01-02 15:04:05", "2006/01/02 15:04:05", "2006-01-02T15:04", "2006-01-02 15:04", "20060102T150405",
-	"Mon, 2 Jan 2006 15:04:05", "2 Jan 2006 15:04:05", "02/Jan/2006:15:04:05",
-}
-
-// parseTimeText parses RFC 3339, its variants in ISO 8601 and SQL, RFC 1123, Apache's format and
-// .NET's /Date(…)/. The time must have an unambiguous zone, because the sender's zone is unknown.
-func parseTimeText(text string) (model.Time, bool) {
-	if at, err := model.ParseTime(text); err == nil {
-		return at, true
-	}
-	if inner, ok := strings.CutPrefix(text, "/Date("); ok { // milliseconds in UTC, whatever offset follows
-		n, err := strconv.ParseInt(inner[:max(strings.IndexAny(inner, "+-)"), 0)], 10, 64)
-		return model.Time(n) * 1e6, err == nil && n < 9e12
-	}
-	clock, offset, ok := cutZone(strings.ToUpper(strings.TrimSpace(text)))
-	for i := 0; ok && i < len(layouts); i++ {
-		if t, err := time.Parse(layouts[i], clock); err == nil && t.Year() > 1678 && t.Year() < 2262 {
-			return model.TimeOf(t) - model.Time(offset)*1e9, true
-		}
-	}
-	return 0, false
-}
-
-// cutZone removes the zone from the end of a time, and returns its offset in seconds east of UTC.
-func cutZone(text string) (clock string, offset int, ok bool) {
-	text, _, _ = strings.Cut(text, "[") // Java's +01:00[Europe/Berlin]
-	name := text[strings.LastIndexByte(text, ' ')+1:]
-	if dialect.IsZone(name) {
-		text = strings.TrimSpace(strings.TrimSuffix(text, name))
-	}
-	if at := strings.LastIndexAny(text, "+-"); at >= len("20060102T1504") { // after the date's hyphens
-		if offset, n := dialect.CutOffset(text[at:]); at+n == len(text) {
-			return strings.TrimSpace(strings.TrimSuffix(strings.TrimSuffix(text[:at], "GMT"), "UTC")), offset, true
-		}
-	}
-	if clock, ok := strings.CutSuffix(text, "Z"); ok {
-		return strings.TrimSpace(clock), 0, true
-	}
-	offset, ok = dialect.Offset(name, 0, nil)
-	return text, offset, ok
 }
 
 // isStandardKey reports whether a lower-case key is Banyan's own name for a part of an event.

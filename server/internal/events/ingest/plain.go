@@ -3,10 +3,10 @@ package ingest
 import (
 	"encoding/base64"
 	"errors"
-	"math"
 	"strconv"
 	"strings"
 
+	"banyan/internal/text/dialect"
 	"banyan/internal/text/severity"
 	"banyan/model"
 )
@@ -154,48 +154,15 @@ func (d *plainLogs) bytes() ([]byte, bool) {
 // milliseconds, microseconds or nanoseconds, whichever gives a year between 1973 and 5138.
 func (d *plainLogs) time() (model.Time, bool) {
 	if d.peek() != '"' {
-		return unixTime(d.skip())
+		return dialect.UnixTime(d.skip())
 	}
 
 	switch text := d.text(); {
 	case text == "":
 		return 0, true
 	case strings.Trim(text, "0123456789.") != "":
-		return parseTimeText(text)
+		return dialect.ParseTime(text, nil)
 	default:
-		return unixTime(text)
+		return dialect.UnixTime(text)
 	}
-}
-
-// unixTime parses a Unix time without a float64, which would lose digits.
-func unixTime(text string) (model.Time, bool) {
-	if strings.ContainsAny(text, "eE") {
-		v, err := strconv.ParseFloat(text, 64)
-		if err != nil || math.Abs(v) >= 1<<63 {
-			return 0, false
-		}
-		text = strconv.FormatFloat(v, 'f', -1, 64)
-	}
-	before, after, _ := strings.Cut(text, ".")
-	whole, err := strconv.ParseInt(before, 10, 64)
-	if err != nil {
-		return 0, false
-	}
-	unit := int64(1)
-	for _, limit := range []int64{1e17, 1e14, 1e11} {
-		if whole < limit && whole > -limit {
-			unit *= 1000
-		}
-	}
-	if whole > math.MaxInt64/unit || whole < math.MinInt64/unit {
-		return 0, false
-	}
-	part := int64(0)
-	for scale, i := unit/10, 0; scale > 0 && i < len(after); scale, i = scale/10, i+1 {
-		part += int64(after[i]-'0') * scale
-	}
-	if strings.HasPrefix(text, "-") {
-		part = -part
-	}
-	return model.Time(whole*unit + part), true
 }
