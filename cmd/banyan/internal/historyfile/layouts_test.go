@@ -28,6 +28,9 @@ func TestTablesAreFoundAsAPersonWould(t *testing.T) {
 		{"from;to;value;from;to;value¶13.11.2025;14.11.2025;9;13.11.2025 10:00;13.11.2025 10:15;1,5¶;;;13.11.2025 10:15;13.11.2025 10:30;2,5", Options{Column: "6", At: atStart}, two},
 		{"time;value¶13.11.2025 10:00;1,5¶Second meter¶time;value¶13.11.2025 10:00;7", Options{}, "like --lines 2-2"},
 		{"time;a¶13.11.2025 10:00;1,5¶Second meter¶time;b¶13.11.2025 10:00;7", Options{Column: "b", Lines: struct{ From, To int }{5, 5}}, "11-13T10:00=7"},
+		{"time;value¶13.11.2025 10:00;1,5¶13.11.2025 10:15;2,5¶;¶;4", Options{}, two},
+		{"time;value¶13.11.2025 10:00;1,5¶;4", Options{}, `line 3: "" is not a time`},
+		{"no;time;value¶1;1763028000;1,5¶¶;1763028900;2,5", Options{}, two},
 		{"time;value¶13.11.2025 10:00;1,5¶yesterday;2", Options{}, `line 3: "yesterday" is not a time`},
 
 		// Intervals.

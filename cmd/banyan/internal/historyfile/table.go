@@ -181,7 +181,7 @@ func isAccountLineAbove(row, below []model.Cell) bool {
 // is not such a row.
 func (r *reader) readBody(body [][]model.Cell) error {
 	end := len(body)
-	for end > 1 && isFooter(body[end-1]) {
+	for end > 1 && r.isFooter(body[end-1], body[end-2]) {
 		end--
 	}
 	if end < len(body) {
@@ -220,9 +220,12 @@ func (r *reader) mayHaveTime(row []model.Cell) bool {
 	return r.key < len(row) && row[r.key].Text != "" && unicode.IsDigit(rune(row[r.key].Text[0]))
 }
 
-func isFooter(row []model.Cell) bool {
+// isFooter reports whether a last row is a remark, or has totals: with their label, or below an empty row and without a time.
+func (r *reader) isFooter(row, above []model.Cell) bool {
 	label := cmp.Or(textsOf(row)...)
-	return slices.Contains(totalNames, normalizeName(label)) || isText(row)
+	isApart := row[0].Record > above[0].Record+1 && r.key < len(row) && row[r.key].Text == ""
+	isUnlabelled := isApart && !slices.ContainsFunc(textsOf(row), isTimeOrInterval)
+	return slices.Contains(totalNames, normalizeName(label)) || isUnlabelled || isText(row)
 }
 
 // unfoldDays turns a table with a row for each day, and a column for each time of day, into one with a row
