@@ -10,6 +10,8 @@ func TestAUnitInTheNameOfAColumnCounts(t *testing.T) {
 		{"Wh", "kWh", "=5.5"}, {"Energy_Wh", "kWh", "=5.5"}, {"energy_wh", "kWh", "=5.5"}, {"Energie in kWh", "MWh", "=5.5"}, {"Leistung in W", "kW", "=5.5"},
 		{"Energy/Wh", "kWh", "=5.5"}, {"Flow l/h", "m³/h", "=5.5"}, {"KWH", "kWh", "=5500"}, {"Hall A", "kWh", "=5500"}, {"Energy Wh", "", "=5500"},
 		{"Phase W", "kW", "with --unit"}, {"Load kW", "kWh", "with --unit"},
+		{"Energy （Wh）", "kWh", "=5.5"}, {"Power ㎾", "MW", "=5.5"}, {"Energy (K Wh)", "Wh", "with --unit"}, {"Energy k Wh", "Wh", "with --unit"}, {"Gas (m³)", "m³", "=5500"},
+		{"Energy (0.1 kWh)", "kWh", "with --unit"}, {"Energy [kWh x1000]", "kWh", "with --unit"}, {"Use (1.8.0 Wh)", "kWh", "=5.5"}, {"Sun (W/m²)", "W/m²", "=5500"},
 		{"Gas_Therms", "kWh", "with --unit"}, {"Usage CCF", "m³", "with --unit"}, {"Heat in Mcal", "kWh", "with --unit"}, {"Water gal", "gal", "=5500"},
 		{"Water Liter", "m³", "=5.5"}, {"Watt hours", "kWh", "=5.5"}, {"Power Watts", "kW", "=5.5"}, {"Энергия Вт·ч", "kWh", "=5.5"}, {"Énergie (en Wh)", "kWh", "=5.5"},
 	} {

@@ -10,6 +10,8 @@ import (
 	"banyan/internal/text/lazyregexp"
 	"banyan/internal/units"
 	"banyan/model"
+
+	"golang.org/x/text/unicode/norm"
 )
 
 var (
@@ -23,6 +25,8 @@ var (
 	localUnits = strings.Fields(`therm therms btu kbtu mmbtu ccf mcf hcf gal gallon gallons kgal ton tons kcal gcal гкал`)
 
 	wattHours   = lazyregexp.New(`(?i)(?:(k)ilo)?watt[- ]?hours?`)
+	inBrackets  = lazyregexp.New(`[(\[]([^()\[\]]*)[)\]]`)
+	scaleWord   = lazyregexp.New(`(?i)\b(?:x?0[.,]0*1|x?10+|1[.,]000|[km]|tsd|thousands?|mio|millions?)\b`)
 	unitAtEnd   = lazyregexp.New(`\s(?:in|en) (\S+)$`)
 	nameToken   = lazyregexp.New(`[^\s_.,:;()\[\]"=-]+`)
 	camelSuffix = lazyregexp.New(`\p{Ll}([KM]?W[Hh]|K[Ww][Hh]?)$`)
@@ -83,12 +87,15 @@ func (r *reader) findUnit() error {
 
 // findUnitInHeader looks at the name of the value column, and then at the lines above it, from the nearest.
 func (r *reader) findUnitInHeader() {
-	name := r.table.Header[r.value].Text
+	name := norm.NFKC.String(r.table.Header[r.value].Text)
 	unit, certain := r.unitIn(name)
 	if m := bracketed.FindStringSubmatch(name); unit == "" && m != nil {
 		unit, certain = m[1], true // it is refused if it is none
 	} else if m := unitAtEnd.FindStringSubmatch(name); unit == "" && m != nil {
 		unit = m[1]
+	}
+	if unit == norm.NFKC.String(r.VariableUnit) { // such as m²
+		unit = r.VariableUnit
 	}
 	if normalizeName(name) == normalizeName(r.Variable) && !bracketed.MatchString(name) {
 		unit = ""
@@ -128,6 +135,7 @@ func reversed(texts []string) []string {
 // certain is false if it could also be an ordinary word, as in "Phase W", or if the name has several.
 func (r *reader) unitIn(name string) (unit string, certain bool) {
 	var fitting, others []string
+	name = norm.NFKC.String(name) // （ and ㎾ become ( and kW
 	tokens := nameToken.FindAllString(wattHours.ReplaceAllString(name, "${1}Wh"), -1)
 	for i, token := range tokens {
 		found := cmp.Or(spelledUnit(token), spelledUnit(token[strings.LastIndex(token, "/")+1:]))
@@ -142,6 +150,8 @@ func (r *reader) unitIn(name string) (unit string, certain bool) {
 		isOfMeters := !units.Known(found) || slices.ContainsFunc([]string{"Wh", "W", "m³"}, func(unit string) bool { return units.Compatible(found, unit) })
 		switch {
 		case found == "":
+		case scaleOf(name, token) != "" && units.Compatible(found, r.VariableUnit):
+			return scaleOf(name, token), false
 		case units.Compatible(found, r.VariableUnit):
 			fitting = append(fitting, found)
 			certain = !isWord || isMarked
@@ -153,6 +163,21 @@ func (r *reader) unitIn(name string) (unit string, certain bool) {
 		return fitting[0], certain && len(fitting) == 1 && len(others) == 0
 	}
 	return cmp.Or(others...), false
+}
+
+// scaleOf returns a unit of a name together with what may scale it, as in "k Wh" or "(0.1 kWh)", or "".
+func scaleOf(name, unit string) string {
+	for _, m := range inBrackets.FindAllStringSubmatch(name, -1) {
+		if before, after, has := strings.Cut(m[1], unit); has && scaleWord.MatchString(before+" "+after) {
+			return m[1]
+		}
+	}
+	for _, prefix := range []string{"k ", "K ", "M "} {
+		if strings.Contains(" "+name, " "+prefix+unit) {
+			return prefix + unit
+		}
+	}
+	return ""
 }
 
 // convert applies a row's factor to a number, and converts it to the variable's unit.
