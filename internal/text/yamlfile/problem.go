@@ -71,7 +71,7 @@ func (r *Reader) Err() error {
 	if len(r.problems) == 0 {
 		return nil
 	}
-	if space, found := FalseSpace(r.File, r.source); found && !slices.Contains(r.problems, space) {
+	if space, found := findFalseSpace(r.File, r.source); found && !slices.Contains(r.problems, space) {
 		r.problems = slices.Insert(r.problems, 0, space)
 	}
 	slices.SortStableFunc(r.problems, func(a, b Problem) int { return cmp.Or(a.Line-b.Line, a.Column-b.Column) })

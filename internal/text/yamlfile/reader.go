@@ -54,7 +54,7 @@ func (r *Reader) Document(source []byte) *yaml.Node {
 	}
 	r.source = source
 	var document yaml.Node
-	err := yaml.Load(source, &document)
+	err := load(source, &document)
 	if err == nil && document.Kind == yaml.DocumentNode && len(document.Content) == 1 {
 		return document.Content[0]
 	}

@@ -91,3 +91,16 @@ func TestProblems(t *testing.T) {
 		t.Errorf("a good file: %v, %v", names, err)
 	}
 }
+
+func TestSurrogatePairsAreCharactersInDoubleQuotesOnly(t *testing.T) {
+	r := &Reader{}
+	root := r.Document([]byte(`["\ud83d\ude00 \u00e4", '\ud83d\ude00', \ud83d\ude00, "\\\uD83E\uDDCA"]`))
+	if root == nil {
+		t.Fatal(r.Err())
+	}
+	for i, want := range []string{"😀 ä", `\ud83d\ude00`, `\ud83d\ude00`, `\🧊`} {
+		if got := root.Content[i].Value; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -10,9 +10,9 @@ import (
 // falseSpace matches a line up to a no-break or other special space where YAML needs a plain one.
 var falseSpace = regexp.MustCompile(`(?m)^[ -]*(?:[^\s#]+:)??([^\PZ ])`)
 
-// FalseSpace finds the first no-break space in an indentation or after a key. Text copied from a
+// findFalseSpace finds the first no-break space in an indentation or after a key. Text copied from a
 // web page often has them. YAML treats one as a letter, so its own error messages are misleading.
-func FalseSpace(file string, source []byte) (p Problem, found bool) {
+func findFalseSpace(file string, source []byte) (p Problem, found bool) {
 	match := falseSpace.FindSubmatchIndex(source)
 	if match == nil {
 		return p, false

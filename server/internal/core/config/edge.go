@@ -8,9 +8,8 @@ import (
 	"regexp"
 	"strings"
 
+	"banyan/internal/text/yamlfile"
 	"banyan/model"
-
-	"go.yaml.in/yaml/v4"
 )
 
 // ACME says where the API gets a certificate from a certificate authority (RFC 8555). The zero
@@ -26,16 +25,11 @@ type ACME struct {
 	EABKeyID, EABKeyFile string
 }
 
-func (a *ACME) section() func(*yaml.Node) error {
-	return section("acme", fields{
+func (a *ACME) section() field {
+	return section(fields{
 		"directory": text(&a.Directory), "hosts": list(&a.Hosts, checkHost), "email": text(&a.Email), "ca": text(&a.CA),
 		"eab_key_id": text(&a.EABKeyID), "eab_key_file": text(&a.EABKeyFile),
-		"accept_terms": func(n *yaml.Node) error {
-			if n.Decode(&a.AcceptTerms) != nil {
-				return errorAt(n, "true or false is expected here")
-			}
-			return nil
-		},
+		"accept_terms": func(r *yamlfile.Reader, e yamlfile.Entry) { a.AcceptTerms = r.Truth(e.Value, e.Name) },
 	})
 }
 
@@ -100,26 +94,19 @@ func splitEntries(entries string) []string {
 }
 
 // list reads a sequence of texts, or one text with commas, and joins the entries with commas.
-func list(to *string, check func(string) error) func(*yaml.Node) error {
-	return func(n *yaml.Node) error {
-		items := []*yaml.Node{n}
-		if n.Kind == yaml.SequenceNode {
-			items = n.Content
-		}
+func list(to *string, check func(string) error) field {
+	return func(r *yamlfile.Reader, e yamlfile.Entry) {
+		items, _ := r.List(e.Value, e.Name)
 		var all []string
 		for _, item := range items {
-			var entries string
-			if err := text(&entries)(item); err != nil {
-				return err
-			}
+			entries, _ := r.Text(item, e.Name)
 			for _, entry := range splitEntries(entries) {
 				if err := check(entry); err != nil {
-					return errorAt(item, "%s", err)
+					r.Fault(yamlfile.MarkOf(item), "correct or remove it", err)
 				}
 				all = append(all, entry)
 			}
 		}
 		*to = strings.Join(all, ",")
-		return nil
 	}
 }

@@ -18,7 +18,7 @@ func TestProxiesAndACMEInTheFile(t *testing.T) {
 		"trusted_proxies: [nginx]":                          `3:25: "nginx" is neither`,
 		"trusted_proxies: '10.0.0.1:80'":                    "is neither",
 		"trusted_proxies: [0.0.0.0/0]":                      "every client",
-		"trusted_proxies: {a: b}":                           "a text is expected",
+		"trusted_proxies: {a: b}":                           "trusted_proxies is a list",
 		"acme: {hosts: a.test, accept_terms: true}":         "directory must be",
 		"acme: {directory: 'http://ca.test'}":               "directory must be",
 		"acme: {directory: 'https://ca.test'}":              "at least one host",

@@ -5,8 +5,6 @@ import (
 	"time"
 
 	"banyan/internal/release"
-
-	"go.yaml.in/yaml/v4"
 )
 
 // Upgrades lets the nodes above upgrade this one. It is in the file, so that no request can change it.
@@ -18,6 +16,6 @@ type Upgrades struct {
 // TrialLength returns Trial or its default.
 func (u Upgrades) TrialLength() time.Duration { return cmp.Or(u.Trial, 10*time.Minute) }
 
-func (u *Upgrades) section() func(*yaml.Node) error {
-	return section("upgrades", fields{"keys": list(&u.Keys, release.CheckKey), "trial": duration(&u.Trial)})
+func (u *Upgrades) section() field {
+	return section(fields{"keys": list(&u.Keys, release.CheckKey), "trial": duration(&u.Trial)})
 }

@@ -2,166 +2,111 @@ package config
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"banyan/internal/text/yamlfile"
 	"banyan/model"
-
-	"go.yaml.in/yaml/v4"
 )
 
 // maxFileBytes is the maximum size of a configuration file.
 const maxFileBytes = 64 << 10
 
-// ParseFile parses a configuration file. It refuses unknown keys, duplicate keys and values of the
-// wrong type, giving the line and column.
+// ParseFile parses a configuration file. It reports all unknown keys, duplicate keys and values of the
+// wrong type, with their line and column.
 func ParseFile(name string, raw []byte) (File, error) {
-	f, err := parseFile(name, raw)
-	if space, found := yamlfile.FalseSpace(name, raw); err != nil && found {
-		err = fmt.Errorf("%w; %s", err, space)
-	}
-	return f, err
-}
-
-func parseFile(name string, raw []byte) (File, error) {
 	var f File
-	if len(raw) > maxFileBytes {
-		return f, model.Errorf(model.KindInvalid, "%s: %d bytes, at most %d are allowed", name, len(raw), maxFileBytes)
+	r := &yamlfile.Reader{File: name, What: "configuration", Begin: "begin with name: and data:", MaxBytes: maxFileBytes}
+	root := r.Document(raw)
+	if root == nil {
+		return f, r.Err()
 	}
 
-	var document yaml.Node
-	if err := yaml.Load(raw, &document); err != nil {
-		return f, model.Errorf(model.KindInvalid, "%s: %w", name, err)
-	}
-	root := &document
-	if root.Kind == yaml.DocumentNode && len(root.Content) == 1 {
-		root = root.Content[0]
-	}
-
-	err := readFields(root, "the file", fields{
+	section(fields{
 		"name": text(&f.Name), "data": text(&f.Data),
-		"listeners": section("listeners", fields{
+		"listeners": section(fields{
 			"links": text(&f.Listeners.Links), "api": text(&f.Listeners.API), "http": text(&f.Listeners.HTTP),
 			"status": text(&f.Listeners.Status), "proxy_protocol": list(&f.Listeners.ProxyProtocol, checkProxy),
 		}),
-		"api": section("api", fields{
+		"api": section(fields{
 			"certificate": text(&f.API.Certificate), "key": text(&f.API.Key), "acme": f.ACME.section(),
 			"trusted_proxies": list(&f.TrustedProxies, checkProxy),
 		}),
-		"limits": section("limits", fields{
+		"limits": section(fields{
 			"memory": size(&f.Ceilings.Memory), "process_memory": size(&f.Ceilings.ProcessMemory),
 			"contexts": count(&f.Ceilings.Contexts), "devices": count(&f.Ceilings.Devices),
 			"connections": count(&f.Ceilings.Connections), "query_samples": count(&f.Ceilings.QuerySamples),
 		}),
-		"certificates": section("certificates", fields{"root": duration(&f.Certificates.Root), "link": duration(&f.Certificates.Link)}),
+		"certificates": section(fields{"root": duration(&f.Certificates.Root), "link": duration(&f.Certificates.Link)}),
 		"upgrades":     f.Upgrades.section(),
-		"log":          section("log", fields{"level": text(&f.Log.Level), "format": text(&f.Log.Format)}),
-	})
+		"log":          section(fields{"level": text(&f.Log.Level), "format": text(&f.Log.Format)}),
+	})(r, yamlfile.Entry{Name: "the file", Value: root})
 
-	if err == nil && f.Name == "" {
-		err = errorAt(root, "name is missing: the node's name")
+	if r.Good() && f.Name == "" {
+		r.Add(yamlfile.MarkOf(root), "give the node's name", "name is missing")
 	}
-	if err == nil && f.Data == "" {
-		err = errorAt(root, "data is missing: the node's directory")
+	if r.Good() && f.Data == "" {
+		r.Add(yamlfile.MarkOf(root), "give the node's directory", "data is missing")
 	}
-	if err == nil {
-		err = f.validate()
+	if err := r.Err(); err != nil {
+		return File{}, err
 	}
-	if err != nil {
-		return File{}, model.Errorf(model.KindInvalid, "%s:%w", name, err)
+	if err := f.validate(); err != nil {
+		return File{}, model.Errorf(model.KindInvalid, "%s: %w", name, err)
 	}
 	f.Source = string(raw)
 	return f, nil
 }
 
-// fields maps the keys allowed in a YAML mapping to their parsers.
-type fields map[string]func(*yaml.Node) error
+// field parses the value of a key, and records its problems.
+type field func(*yamlfile.Reader, yamlfile.Entry)
 
-// errorAt returns an error that starts with the line and column of n.
-func errorAt(n *yaml.Node, format string, args ...any) error {
-	return fmt.Errorf("%d:%d: %s", n.Line, n.Column, fmt.Sprintf(format, args...))
-}
+// fields maps the keys allowed in a YAML mapping to their parsers.
+type fields map[string]field
 
 // section returns a parser for a mapping with the given keys.
-func section(name string, inside fields) func(*yaml.Node) error {
-	return func(n *yaml.Node) error { return readFields(n, name, inside) }
-}
-
-func text(to *string) func(*yaml.Node) error {
-	return func(n *yaml.Node) error {
-		if n.Kind != yaml.ScalarNode || n.Tag == "!!null" {
-			return errorAt(n, "a text is expected here")
-		}
-		*to = n.Value
-		return nil
+func section(inside fields) field {
+	return func(r *yamlfile.Reader, e yamlfile.Entry) {
+		r.Fields(e.Value, e.Name, slices.Sorted(maps.Keys(inside)), func(key yamlfile.Entry) { inside[key.Name](r, key) })
 	}
 }
 
-func size(to *int64) func(*yaml.Node) error {
-	return func(n *yaml.Node) error {
-		bytes, err := parseSize(n.Value)
-		if err != nil {
-			return errorAt(n, "%s", err)
+// scalar returns a parser for a single value. hint says how to write it.
+func scalar[T any](to *T, hint string, parse func(string) (T, error)) field {
+	return func(r *yamlfile.Reader, e yamlfile.Entry) {
+		written, ok := r.Text(e.Value, e.Name)
+		if !ok {
+			return
 		}
-		*to = bytes
-		return nil
+		var err error
+		if *to, err = parse(written); err != nil {
+			r.Fault(yamlfile.MarkOf(e.Value), hint, err)
+		}
 	}
 }
 
-func duration(to *time.Duration) func(*yaml.Node) error {
-	return func(n *yaml.Node) error {
-		d, err := model.ParseDuration(n.Value)
-		if err != nil || n.Kind != yaml.ScalarNode || d <= 0 {
-			return errorAt(n, "a duration like 24h is expected here")
-		}
-		*to = d
-		return nil
-	}
+func text(to *string) field {
+	return func(r *yamlfile.Reader, e yamlfile.Entry) { *to, _ = r.Text(e.Value, e.Name) }
 }
 
-func count(to *int) func(*yaml.Node) error {
-	return func(n *yaml.Node) error {
-		number, err := strconv.Atoi(n.Value)
-		if err != nil || n.Kind != yaml.ScalarNode {
-			return errorAt(n, "a number is expected here")
+func size(to *int64) field { return scalar(to, "write a size like 512MiB", parseSize) }
+
+func duration(to *time.Duration) field {
+	return scalar(to, "write one like 24h", func(written string) (time.Duration, error) {
+		if d, err := model.ParseDuration(written); err == nil && d > 0 {
+			return d, nil
 		}
-		*to = number
-		return nil
-	}
+		return 0, fmt.Errorf("%.40q is not a positive duration", written)
+	})
 }
 
-// readFields parses a mapping, and refuses unknown and duplicate keys. what names the mapping in
-// errors.
-func readFields(n *yaml.Node, what string, known fields) error {
-	if n.Kind != yaml.MappingNode {
-		return errorAt(n, "%s must be a mapping of keys to values", what)
-	}
-	seen := map[string]bool{}
-	for i := 0; i+1 < len(n.Content); i += 2 {
-		key, value := n.Content[i], n.Content[i+1]
-		read := known[key.Value]
-		if read == nil {
-			return errorAt(key, "%s has no key %q: there are %s", what, key.Value, known.names())
+func count(to *int) field {
+	return scalar(to, "write one like 1000", func(written string) (int, error) {
+		if number, err := strconv.Atoi(written); err == nil {
+			return number, nil
 		}
-		if seen[key.Value] {
-			return errorAt(key, "%q appears twice", key.Value)
-		}
-		seen[key.Value] = true
-		if err := read(value); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (f fields) names() string {
-	var names []string
-	for name := range f {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return strings.Join(names, ", ")
+		return 0, fmt.Errorf("%.40q is not a whole number", written)
+	})
 }
