@@ -159,6 +159,8 @@ var folders = []folder{
 	{name: "internal/prometheus/promrules", layer: 3,
 		above:  "domain types do not depend on another product's rule files",
 		beside: "it writes a settings file as text; storage and the reader of settings files need no Prometheus"},
+	{name: "internal/prometheus/promparser", layer: 3, shared: true,
+		above: "domain types and the YAML reader do not depend on another product's query language"},
 	{name: "internal/prometheus/relabeling", layer: 3, shared: true,
 		above: "domain types and the YAML reader do not depend on another product's rules"},
 	{name: "internal/prometheus/promtargets", layer: 3,

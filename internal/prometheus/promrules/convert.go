@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"banyan/internal/prometheus/promparser"
 	"banyan/internal/text/lazyregexp"
 	"banyan/internal/text/severity"
 	"banyan/model"
@@ -159,7 +160,7 @@ func checkQuery(text string) error {
 	if text == "" || len(text) > maxQueryBytes {
 		return fmt.Errorf("it needs an expr of at most %d bytes", maxQueryBytes)
 	}
-	expression, err := parser.NewParser(parser.Options{}).ParseExpr(text)
+	expression, err := promparser.New().ParseExpr(text)
 	if err != nil {
 		return fmt.Errorf("expr: %w", err)
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"banyan/internal/text/charset"
 	"banyan/internal/text/lazyregexp"
 	"banyan/internal/text/yamlfile"
 	"banyan/model"
@@ -62,6 +63,9 @@ const maxDocuments = 2000
 
 func readFile(name string, source []byte) (*reader, error) {
 	r := &reader{Reader: yamlfile.Reader{File: name, What: "rule file", Begin: "begin with groups:", MaxBytes: MaxFileBytes}}
+	if text, ok := charset.Decode(source, charset.UTF8); ok { // otherwise the reader names the line
+		source = text
+	}
 	starts := separator.FindAllIndex(source, maxDocuments+1)
 	switch {
 	case len(source) > MaxFileBytes:
@@ -74,7 +78,7 @@ func readFile(name string, source []byte) (*reader, error) {
 		from, line := 0, 0
 		for _, next := range append(starts, []int{len(source)}) {
 			part := source[from:next[0]]
-			if content.Match(bytes.TrimPrefix(part, []byte("\ufeff"))) { // empty lines keep the positions right
+			if content.Match(part) { // empty lines keep the positions right
 				r.MaxBytes = MaxFileBytes + line
 				r.object(r.Document(append(bytes.Repeat([]byte("\n"), line), part...)), 0)
 			}

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"banyan/internal/text/charset"
 	"banyan/internal/text/yamlfile"
 
 	"go.yaml.in/yaml/v4"
@@ -59,7 +60,7 @@ func ParseJSON(name string, source []byte) ([]Group, error) {
 	if len(source) > MaxBytes {
 		return nil, fmt.Errorf("%s has more than %d bytes", name, MaxBytes)
 	}
-	source = bytes.TrimPrefix(source, []byte("\uFEFF"))
+	source, _ = charset.Decode(source, charset.UTF8) // as in encoding/json, an invalid byte becomes U+FFFD
 	line, counted := 1, 0
 	position := func(offset int) string { // offsets only grow
 		offset = min(max(offset, counted), len(source))

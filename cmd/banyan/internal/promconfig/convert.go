@@ -133,7 +133,11 @@ func (c *converter) add(j *job) {
 	if c.Jobs == promtargets.MaxJobs {
 		j.refuse(j.start, "a node has at most %d lists of targets", promtargets.MaxJobs)
 	}
-	list := fmt.Sprintf("  %s/%s:\n    kind: prometheus-targets\n    settings:\n%s", c.Folder, j.segment, j.settings)
+	label := ""
+	if segmentName(j.Name) != j.Name {
+		label = fmt.Sprintf("    label: %.60q\n", j.Name)
+	}
+	list := fmt.Sprintf("  %s/%s:\n    kind: prometheus-targets\n%s    settings:\n%s", c.Folder, j.segment, label, j.settings)
 	if len(c.File)+len(list) > settingsfile.MaxFileBytes {
 		j.refuse(j.start, "a settings file has at most %d bytes", settingsfile.MaxFileBytes)
 	}

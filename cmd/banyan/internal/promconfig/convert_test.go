@@ -125,3 +125,10 @@ func FuzzConvert(f *testing.F) {
 		_, _ = Convert(t.Context(), "p.yml", []byte(source), Options{Open: func(string) ([]byte, error) { return nil, os.ErrNotExist }})
 	})
 }
+
+func TestJobInAnotherScriptKeepsItsName(t *testing.T) {
+	printed, _ := converted(t, t.TempDir(), strings.Replace(oneJob, "job_name: a", "job_name: узлы связи", 1))
+	if !strings.Contains(printed, "/devices/job-") || !strings.Contains(printed, `label: "узлы связи"`) {
+		t.Error(printed)
+	}
+}

@@ -3,6 +3,7 @@ package promconfig
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"net/url"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"banyan/devices"
 	"banyan/internal/prometheus/promtargets"
 	"banyan/internal/prometheus/relabeling"
+	"banyan/model"
 
 	"github.com/prometheus/prometheus/model/relabel"
 )
@@ -54,8 +56,18 @@ func (j *job) convertName() {
 	}
 
 	j.converter.defined[j.Name] = fmt.Sprintf("%s:%d", j.File, j.start.Line)
-	j.segment = j.converter.namer.Segment(j.Name)
+	j.segment = j.converter.namer.Segment(segmentName(j.Name))
 	j.set("job", j.Name)
+}
+
+// segmentName returns the name from which a job's path is made. A name in another script has nothing that
+// a path can keep, so it gets a hash, which does not depend on the other jobs.
+func segmentName(name string) string {
+	if strings.ContainsFunc(name, func(r rune) bool { return model.CheckSegment(string(r)) == nil && r != '-' && r != '_' }) {
+		return name
+	}
+	sum := sha256.Sum256([]byte(name))
+	return fmt.Sprintf("job-%x", sum[:4])
 }
 
 // convertRequest converts the scrape request that is sent to each target, and its interval.

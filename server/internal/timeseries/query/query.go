@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/prometheus/promparser"
 	"banyan/internal/sys/memguard"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -79,7 +80,7 @@ type Engine struct {
 // New makes the module.
 func New(cfg Config) *Engine {
 	cfg.MaxSamples = cmp.Or(cfg.MaxSamples, config.DefaultQuerySamples)
-	e := &Engine{cfg: cfg, parser: parser.NewParser(parser.Options{}), slots: newSlots()}
+	e := &Engine{cfg: cfg, parser: promparser.New(), slots: newSlots()}
 	e.memory.Spare = cfg.SpareMemory
 	e.guard = newGuard(*cmp.Or(cfg.Memory, &memguard.Process))
 	options := promql.EngineOpts{
