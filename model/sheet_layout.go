@@ -72,7 +72,9 @@ func joinHeader(upper, lower, next []Cell, wanted []string) []Cell {
 		return nil
 	}
 	isBracketed := !slices.ContainsFunc(lower, func(c Cell) bool { return c.Text != "" && !strings.ContainsAny(c.Text[:1], "([") })
-	hasUnits := aboveNumbers == countFilled(lower) && (isBracketed || lower[0].Text == "" && next[0].Text != "")
+	isShort := !slices.ContainsFunc(lower, func(c Cell) bool { return len(c.Text) > len("kvarh") })
+	lacksKey := lower[0].Text == "" && next[0].Text != ""
+	hasUnits := aboveNumbers == countFilled(lower) && (isBracketed || isShort && lacksKey)
 
 	uses := map[string]int{}
 	for _, c := range lower {

@@ -1,6 +1,7 @@
 package model
 
 import (
+	"fmt"
 	"strings"
 	"unicode"
 )
@@ -8,40 +9,64 @@ import (
 // maxTableCells is how many cells a table can have: each takes 8 bytes.
 const maxTableCells = MaxValueBytes / 8
 
-// parseTable reads a table from CSV; see ParseSheet. The header names the columns. They are strings
-// unless a type is given, like floor:int64. An empty cell is no value.
+// parseTable is ParseTable for a caller that cannot say what was left out. It refuses a footer and a
+// remark in an unnamed column, since either may be data.
 func parseTable(text string) (Value, error) {
+	v, sheet, err := ParseTable(text)
+	if err != nil {
+		return v, err
+	}
+	if n := len(sheet.LeftOut); n > 0 && sheet.LeftOut[n-1].Line > sheet.Rows[len(sheet.Rows)-1][0].Line {
+		return Value{}, invalidf("line %d looks like a footer: remove it, or move it up if it is a row", sheet.LeftOut[n-1].Line)
+	}
+	for _, row := range sheet.Rows {
+		for i, name := range sheet.Header {
+			if name.Text == "" && row[i].Text != "" {
+				return Value{}, invalidf("line %d: column %d has a value and no name: name it in the header, or remove it", row[i].Line, i+1)
+			}
+		}
+	}
+	return v, nil
+}
+
+// ParseTable reads a table from the named columns of CSV; see ParseSheet. They are strings unless a type
+// is given, like floor:int64. An empty cell is no value. The error has the first 20 rows that do not fit.
+func ParseTable(text string) (Value, *Sheet, error) {
 	tooLong := len(text) > MaxValueBytes
 	for _, separator := range []string{",", ";", "\t"} {
 		header, _, _ := strings.Cut(text, "\n")
 		tooLong = tooLong || strings.Contains(header, separator) && strings.Count(text, separator) > maxTableCells
 	}
 	if tooLong {
-		return Value{}, invalidf("the table is too long: at most %d bytes are allowed, and %d cells", MaxValueBytes, maxTableCells)
+		return Value{}, nil, invalidf("the table is too long: at most %d bytes are allowed, and %d cells", MaxValueBytes, maxTableCells)
 	}
 	sheet, err := ParseSheet(text, nil)
 	if err != nil {
-		return Value{}, invalidf("invalid CSV: %w", err) // the error names the line
+		return Value{}, nil, invalidf("invalid CSV: %w", err) // the error names the line
 	}
 	if len(sheet.Rows) == 0 {
-		return Value{}, invalidf("the table has no rows: its first line names the columns, and each other one is a row")
-	}
-	if n := len(sheet.LeftOut); n > 0 && sheet.LeftOut[n-1].Line > sheet.Rows[len(sheet.Rows)-1][0].Line {
-		return Value{}, invalidf("line %d looks like a footer: remove it, or move it up if it is a row", sheet.LeftOut[n-1].Line)
+		return Value{}, nil, invalidf("the table has no rows: its first line names the columns, and each other one is a row")
 	}
 	table := &Table{}
 	if err := table.addColumns(sheet.Header); err != nil {
-		return Value{}, invalidf("line %d: %w", sheet.Header[0].Line, err)
+		return Value{}, nil, invalidf("line %d: %w", sheet.Header[0].Line, err)
 	}
+	if len(sheet.Rows) > MaxTableRows {
+		return Value{}, nil, invalidf("line %d: a table has at most %d rows", sheet.Rows[MaxTableRows][0].Line, MaxTableRows)
+	}
+	var problems []string
 	for _, row := range sheet.Rows {
-		if err := table.addRow(sheet, row); err != nil {
-			return Value{}, invalidf("line %d: %w", row[0].Line, err)
+		if err := table.addRow(sheet, row); err != nil && len(problems) < 20 {
+			problems = append(problems, fmt.Sprintf("line %d: %v", row[0].Line, err))
 		}
 	}
-	if err := table.Validate(); err != nil {
-		return Value{}, err
+	if problems != nil {
+		return Value{}, nil, invalidf("%s", strings.Join(problems, "; "))
 	}
-	return TableValue(table), nil
+	if err := table.Validate(); err != nil {
+		return Value{}, nil, err
+	}
+	return TableValue(table), sheet, nil
 }
 
 // addColumns adds a column for each non-empty header cell. Spaces and punctuation that are not
@@ -68,20 +93,15 @@ func (t *Table) addColumns(header []Cell) error {
 }
 
 func (t *Table) addRow(sheet *Sheet, cells []Cell) error {
-	switch {
-	case !sheet.Fit(cells):
+	if !sheet.Fit(cells) {
 		return invalidf("the row has %d cells, and there are %d columns: put quotes around text that contains %q", len(cells), len(sheet.Header), sheet.Separator)
-	case len(t.Rows) == MaxTableRows:
-		return invalidf("a table has at most %d rows", MaxTableRows)
 	}
 	row := make([]Value, 0, len(t.Columns))
 	for i, name := range sheet.Header {
 		var v Value
 		switch text := cells[i].Text; {
-		case name.Text == "" && text == "":
-			continue
 		case name.Text == "":
-			return invalidf("column %d has a value and no name: name it in the header, or remove it", i+1)
+			continue
 		case text != "":
 			var err error
 			if v, err = sheet.Value(t.Columns[len(row)].Type, i, text); err != nil {

@@ -20,6 +20,7 @@ func TestTablesAreTypedAsCSV(t *testing.T) {
 	}
 	for _, c := range [][2]string{
 		{"", "the table has no rows"}, {"a,b\n", "the table has no rows"}, {"a,b\n1,2\n\n1,2,3", "line 4: the row has 3 cells, and there are 2 columns"}, {"a,b:int64\n1,2\n1,x", "line 3: column b"},
+		{"a,b:int64\n1,x\n2,y", "; line 3: column b"}, {"a,b\n1,2\nTotal,", "line 3 looks like a footer"}, {"a,\n1,2\n3,", "column 2 has a value and no name"},
 		{"a,b\n1,\"2", "line 2"}, {"Größe,b\n1,2", "line 1"}, {"a,a\n1,2", "line 1: table has two columns called a"}, {"a:colour\nred", "line 1"}, {"a:table\nx", "line 1"},
 		{"a\n" + strings.Repeat("1\n", MaxTableRows+1), "line 65538: a table has at most 65536 rows"}, {"a\n" + strings.Repeat("x", MaxValueBytes), "too long"},
 		{"a,b\n" + strings.Repeat(",", MaxValueBytes/2), "too long"}, {"a,b\n" + strings.Repeat("1,2\n", 65_536), "table takes 1179666 bytes"},

@@ -16,6 +16,8 @@ var upgradeSteps = []struct{ page, old, now, logged string }{
 	{"when-things-change.md", "/sites/kiel /regions/north/kiel --dry-run", "/sites/kiel /regions/north/kiel --dry-run --rights=false", "--rights=false"},
 	{"when-things-change.md", "Access rules and exports follow a move only with --rights.", "...", "Rules and exports follow `move`"},
 	{"when-things-change.md", "--mount /sites/laboe > token", "--mount /sites/laboe --continues > token", "the flag `--continues`"},
+	{"events.md", "--stdin table < owners.csv\n", "--stdin table < owners.csv\n...\n", "which columns it used"},
+	{"lists.md", "low-first > meter.yaml\n", "low-first > meter.yaml\n...\n", "which columns it used"},
 	{"backup.md", "monday.banyan --dir restored", "monday.banyan --credentials keep --dir restored", "`--credentials keep`"},
 }
 

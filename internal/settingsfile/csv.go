@@ -2,7 +2,6 @@ package settingsfile
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -14,7 +13,8 @@ import (
 )
 
 // csv reads instances from a CSV file or a workbook whose header names the variables. Only the
-// columns in options.Columns are used. It returns nil after reporting a problem.
+// columns in options.Columns are used. It reports a row that does not fit and continues, so that all
+// problems come at once. It returns nil if the file as a whole is unusable.
 func (f *File) csv(from text, options sheet.Options, open Open) *rows {
 	table, workbook := f.table(from, options, open)
 	if table == nil {
@@ -26,25 +26,24 @@ func (f *File) csv(from text, options sheet.Options, open Open) *rows {
 		}
 		return place{from.value, yamlfile.Mark{Line: row[column].Line, Column: row[column].Column}}
 	}
-	all, good := &rows{what: from.value}, true
+	all := &rows{what: from.value}
 	for _, c := range table.Header {
 		all.columns = append(all.columns, c.Text)
 	}
-	used := map[string]int{}
+	used, roles := map[string]int{}, map[int]string{}
 	for _, name := range options.Columns {
 		switch found := table.Find(name); len(found) {
 		case 0: // instantiate reports the missing column
 		case 1:
-			used[name] = found[0]
+			used[name], roles[found[0]] = found[0], name
 			all.columns = append(all.columns, name)
 		default:
-			good = false
 			f.problems.add(at(table.Header, found[1]), "name each column once", "there are two columns %s", name)
+			return nil
 		}
 	}
 	for _, row := range table.Rows {
 		if !table.Fit(row) {
-			good = false
 			f.problems.add(at(row, 0), "give each row the columns of the header; put text that holds the separator in quotes",
 				"the row has %d columns, the header %d", len(row), len(table.Header))
 			continue
@@ -53,18 +52,12 @@ func (f *File) csv(from text, options sheet.Options, open Open) *rows {
 		for name, column := range used {
 			i.values[name] = cell{text: row[column].Text, at: at(row, column), column: column}
 			if slices.Contains(formulaErrors, row[column].Text) {
-				good = false
 				f.problems.add(at(row, column), "correct the formula, or empty the cell", "%s is the error %s", name, row[column].Text)
 			}
 		}
 		all.instances = append(all.instances, i)
 	}
-	for _, c := range table.LeftOut {
-		f.Notes = append(f.Notes, fmt.Sprintf("%s:%d: %.60q is not a row of the table, and is left out", from.value, at([]model.Cell{c}, 0).Line, c.Text))
-	}
-	if !good {
-		return nil
-	}
+	all.report = from.value + ": " + table.Report(roles, workbook)
 	return all
 }
 
@@ -82,9 +75,14 @@ func (f *File) table(from text, options sheet.Options, open Open) (table *model.
 		f.problems.add(from.at, "split it into several files", "%s has %d bytes, at most %d are read", from.value, len(source), MaxFileBytes)
 		return nil, false
 	}
-	remedy := "`encoding:` and `sheet:` beside `from:` say how to read it"
+	remedy := "save it as .xlsx, or as CSV"
 	text, err := sheet.Read(source, options)
-	if err == nil {
+	switch {
+	case errors.Is(err, sheet.ErrEncoding):
+		remedy = "add `encoding:` beside `from:`, such as windows-1252, or save the file as UTF-8"
+	case errors.Is(err, sheet.ErrSheet):
+		remedy = "add `sheet:` beside `from:`"
+	case err == nil:
 		remedy = "put text that holds the separator, a quote or a line break in quotes, and write a quote in it twice"
 		table, err = model.ParseSheet(text, options.Columns)
 	}

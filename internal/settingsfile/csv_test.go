@@ -79,3 +79,29 @@ instances:
 		}
 	}
 }
+
+// TestListIsAccountedFor: the notes name every column and line that gives no device, in a few lines.
+func TestListIsAccountedFor(t *testing.T) {
+	const file = `
+templates:
+  t: {kind: snmp, settings: {address: "${ip_address}"}}
+instances:
+  - {template: t, path: "/devices/${name}", from: list.csv}
+`
+	read := func(list string) (*File, error) {
+		return Read("f.yaml", []byte(file), func(string) ([]byte, error) { return []byte(list), nil })
+	}
+	f, err := read("Inventory,,,\nName,IP Address,Rack,\na,192.0.2.1/24,1,new\n" + strings.Repeat("panel,,1,\n", 100) + "Total,,,\n")
+	want := `list.csv: 100 rows in all are left out, because they have no address
+list.csv: columns used: "Name", "IP Address" as ip_address; columns left out: "Rack", column 4; lines left out: 1 "Inventory", 104 "Total"`
+	if err != nil || len(f.Notes) != maxNamedRows+2 || strings.Join(f.Notes[maxNamedRows:], "\n") != want {
+		t.Errorf("%q, %v", f.Notes, err)
+	}
+
+	_, err = read("Name,Rack,IP Address\na\nb,1,#N/A\nc d,1,192.0.2.1\n")
+	for _, line := range []string{"list.csv:2:", "list.csv:3:", "list.csv:4:"} {
+		if err == nil || !strings.Contains(err.Error(), line) {
+			t.Errorf("%s is missing in %v", line, err)
+		}
+	}
+}

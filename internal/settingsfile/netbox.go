@@ -24,6 +24,9 @@ func addressColumns(table *model.Sheet) (columns []int) {
 	}
 	for _, row := range table.Rows {
 		for _, column := range columns {
+			if !table.Fit(row) {
+				break
+			}
 			if _, err := netip.ParsePrefix(row[column].Text); err == nil {
 				return columns
 			}
@@ -34,6 +37,9 @@ func addressColumns(table *model.Sheet) (columns []int) {
 
 // blank reports whether a cell is empty. Some versions of NetBox export a dash for an empty cell.
 func blank(text string) bool { return text == "" || text == "—" || text == "&mdash;" }
+
+// maxNamedRows is how many rows without an address are named. Most of an inventory can be passive.
+const maxNamedRows = 5
 
 // netbox adapts the rows of a NetBox export to a template. It strips the prefix length from the
 // addresses that the template's settings use, and skips rows without an address, with a note.
@@ -51,6 +57,7 @@ func (f *File) netbox(t *template, list *rows) {
 	for _, s := range t.body.settings {
 		settings.collectNestedVariables(&File{problems: newProblems(&yamlfile.Reader{})}, s.value, 0) // problems were already reported
 	}
+	leftOut := 0
 	list.instances = slices.DeleteFunc(list.instances, func(i *instance) bool {
 		i.fromNetbox = true
 		address := ""
@@ -60,7 +67,9 @@ func (f *File) netbox(t *template, list *rows) {
 				continue
 			}
 			if blank(c.text) {
-				f.Notes = append(f.Notes, fmt.Sprintf("%s:%d: left out, because it has no %s", i.at.file, i.at.Line, table.Header[c.column].Text))
+				if leftOut++; leftOut <= maxNamedRows {
+					f.Notes = append(f.Notes, fmt.Sprintf("%s:%d: left out, because it has no %s", i.at.file, i.at.Line, table.Header[c.column].Text))
+				}
 				return true
 			}
 			if prefix, err := netip.ParsePrefix(c.text); err == nil {
@@ -82,6 +91,9 @@ func (f *File) netbox(t *template, list *rows) {
 		i.addressed = address != ""
 		return false
 	})
+	if leftOut > maxNamedRows {
+		f.Notes = append(f.Notes, fmt.Sprintf("%s: %d rows in all are left out, because they have no address", list.what, leftOut))
+	}
 }
 
 // forPath returns the instance to substitute into a path. For a NetBox export, its values are

@@ -45,7 +45,7 @@ instances:
 		if got != want {
 			t.Errorf("%s:\n%s", form, got)
 		}
-		if notes := strings.Join(f.Notes, "\n"); notes != "netbox_devices.csv:3: left out, because it has no IP Address" {
+		if notes := strings.Join(f.Notes[:len(f.Notes)-1], "\n"); notes != "netbox_devices.csv:3: left out, because it has no IP Address" {
 			t.Errorf("%s: %s", form, notes)
 		}
 	}

@@ -46,6 +46,7 @@ type cell struct {
 
 // rows are the values for a list of instances.
 type rows struct {
+	report    string // which columns of a file are used, and what is left out
 	columns   []string
 	instances []*instance
 	what      string // the source of the columns, for messages
@@ -164,6 +165,7 @@ func (f *File) group(n *yaml.Node, templates map[string]*template, open Open) {
 			}
 			if values = f.csv(from, options, open); values != nil {
 				f.netbox(t, values)
+				f.Notes = append(f.Notes, values.report)
 				if len(values.instances) == 0 {
 					f.emptyLists = append(f.emptyLists, from)
 				}

@@ -27,8 +27,9 @@ func newImportModbusRegisters(c *cli.Invocation) *cobra.Command {
 print it as a settings file for "banyan apply". - reads standard input.
 
 What the list leaves open is asked at a terminal; elsewhere the command fails and names the
-flags. Columns are found by their headers. --column names one for a role: address, end, name,
-description, type, area, size, unit, scale, decimals, offset, access, bit, order or values.`,
+flags. Columns are found by their headers. --column gives the header or number of one for a
+role: address, end, name, description, type, area, size, unit, scale, decimals, offset, access,
+bit, order or values. A list without a header needs at least --column address=NUMBER.`,
 		Example: `  banyan import modbus-registers meter.xlsx > meter.yaml
   banyan import modbus-registers meter.csv --numbering 1 --word-order low-first --area input`,
 		Args: cobra.ExactArgs(1),
@@ -44,9 +45,6 @@ description, type, area, size, unit, scale, decimals, offset, access, bit, order
 			result, err := convertRegisters(c, args[0], title, o)
 			if err != nil {
 				return err
-			}
-			for _, note := range result.Notes {
-				c.Note("%s:%d: %s", args[0], note.Line, cli.Clean(note.Text))
 			}
 			if result.Points == 0 {
 				return model.Errorf(model.KindInvalid, "%s: no register could be converted", args[0])
@@ -65,9 +63,10 @@ description, type, area, size, unit, scale, decimals, offset, access, bit, order
 	flags.StringVar(&o.Area, "area", "", "`AREA` of rows that name none: holding, input, coil or discrete")
 	flags.StringVar(&o.Type, "type", "", "`TYPE` of rows that name none, like int16; also the width of int and uint")
 	flags.StringVar(&o.Scale, "scale", "", "what the scale column does to a raw value, as an `OPERATION`: multiply, divide, or exponent for a power of ten")
-	flags.StringToStringVar(&o.Columns, "column", nil, "the column for a role, as `ROLE=HEADER`; the header none leaves the role out")
+	flags.StringToStringVar(&o.Columns, "column", nil, "the column for a role, as `ROLE=HEADER` or ROLE=NUMBER; none leaves the role out")
 	flags.StringVar(&o.Registers, "registers", "", "convert only these `RANGES` of the list's numbers, like 800-899,2600")
 	flags.BoolVar(&o.Writable, "writable", false, "allow writes to the registers that the list calls writable")
+	flags.BoolVar(&o.SkipInvalid, "skip-invalid", false, "leave out rows with a cell that does not fit its column, instead of failing")
 	flags.StringVar(&o.Sheet, "sheet", "", "`NAME` of the sheet of a workbook")
 	flags.StringVar(&o.Encoding, "encoding", "", "`ENCODING` of a text file, like windows-1250")
 	flags.StringVar(&name, "name", "", "`NAME` of the profile; by default that of the file")
@@ -75,7 +74,7 @@ description, type, area, size, unit, scale, decimals, offset, access, bit, order
 	return cmd
 }
 
-// convertRegisters converts a file. Without a terminal, all questions become one error.
+// convertRegisters converts a file, and reports how it was read. Without a terminal, all questions become one error.
 func convertRegisters(c *cli.Invocation, file, title string, o registerlist.Options) (*registerlist.Result, error) {
 	source, err := c.ReadFile(file)
 	if refused := (*model.Error)(nil); errors.As(err, &refused) {
@@ -90,19 +89,34 @@ func convertRegisters(c *cli.Invocation, file, title string, o registerlist.Opti
 		if file != "-" && c.Typist() != nil {
 			return askRegisters(c, answers, q)
 		}
-		c.Note("%s", q.Text)
+		c.Note("%s", cli.Clean(q.Text))
 		for _, choice := range q.Choices {
+			if strings.ContainsAny(choice.Value, " ()") {
+				choice.Value = `"` + choice.Value + `"`
+			}
 			c.Note("  %s%s: %s", q.Flag, cli.Clean(choice.Value), choice.Meaning)
 		}
 		missingFlags = append(missingFlags, strings.Fields(q.Flag)[0])
 		return "", nil
 	}
 	result, err := registerlist.Parse(source, title, o)
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, &model.Error{Kind: model.KindInvalid, Detail: file, Err: err}
-	case len(missingFlags) > 0:
+	}
+
+	c.Note("%s: %s", file, cli.Clean(result.Report))
+	notes := result.Notes
+	if missingFlags != nil || result.Problems != nil {
+		notes = result.Problems
+	}
+	for _, note := range notes {
+		c.Note("%s:%d: %s", file, note.Line, cli.Clean(note.Text))
+	}
+	switch {
+	case missingFlags != nil:
 		return nil, &model.Error{Kind: model.KindInvalid, Detail: file + " is ambiguous", Remedy: "give " + strings.Join(slices.Compact(missingFlags), ", ")}
+	case result.Problems != nil:
+		return nil, &model.Error{Kind: model.KindInvalid, Detail: file + " has cells that do not fit their columns", Remedy: "correct them, or leave out their rows with --skip-invalid"}
 	}
 	return result, nil
 }
@@ -110,7 +124,7 @@ func convertRegisters(c *cli.Invocation, file, title string, o registerlist.Opti
 // askRegisters asks until the answer is the start of exactly one choice. There is no default, since
 // any could be wrong.
 func askRegisters(c *cli.Invocation, answers *bufio.Reader, q registerlist.Question) (string, error) {
-	c.Note("%s (%s)", q.Text, strings.Fields(q.Flag)[0])
+	c.Note("%s (%s)", cli.Clean(q.Text), strings.Fields(q.Flag)[0])
 	for _, choice := range q.Choices {
 		c.Note("  %-12s %s", cli.Clean(choice.Value), choice.Meaning)
 	}

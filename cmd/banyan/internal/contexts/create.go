@@ -39,6 +39,9 @@ one setting from standard input, such as a table in CSV. Other settings take the
 			if err != nil {
 				return err
 			}
+			if name := flags.Secret; name != "" {
+				given.Texts[name] = c.TableText(name, given.Texts[name])
+			}
 			ctx, client, stop, err := c.Connect(cmd.Context())
 			if err != nil {
 				return err

@@ -97,7 +97,7 @@ hold back the others, and makes the exit code nonzero. Secrets cannot be argumen
 				if err != nil {
 					return err
 				}
-				request.Text, request.Value = textOrValue(text)
+				request.Text, request.Value = textOrValue(c.TableText(address.Name, text))
 			default:
 				request.Text, request.Value = textOrValue(args[1])
 			}
@@ -163,6 +163,9 @@ func setSeveral(c *cli.Invocation, cmd *cobra.Command, args []string, flags *cli
 		return err
 	}
 	defer stop()
+	if name := flags.Secret; name != "" {
+		given.Texts[name] = c.TableText(name, given.Texts[name])
+	}
 	edit := cli.ChangeOf(path, given)
 	edit.Expected = expected
 	c.WarnOfLosses(ctx, client, edit)

@@ -141,7 +141,7 @@ func readSelectionValues(c *cli.Invocation, cmd *cobra.Command, pairs []string, 
 		case text == "": // a failed command in a pipe must not clear the secret of every device
 			return given, nil, model.Errorf(model.KindInvalid, "%s is empty; to clear it, write %[1]s:=null", name)
 		}
-		given.Texts[name] = text
+		given.Texts[name] = c.TableText(name, text)
 	}
 
 	if len(given.Names()) == 0 {

@@ -51,12 +51,18 @@ func formatOf(text string) (string, int) {
 // functionCode matches the code of a read function, such as 3, 03h, FC3 or 0x03.
 var functionCode = lazyregexp.New(`^(?:fc ?|0x)?0?([1-4])(?:h|\.0+)?(?:$|[ ,/;&(])`)
 
+// areaPrefix matches the start of MODBUS_INPUT_REGISTER, after normalizeName.
+var areaPrefix = lazyregexp.New(`^(?:modbus|mb)`)
+
+// byteType matches the 8-bit types, which are known and not converted.
+var byteType = lazyregexp.New(`(?i)^(?:[usi]|[us]?int)8$|^byte$`)
+
 // areaOf returns the area that a name or a read function's code stands for, or "".
 func areaOf(text string) string {
 	if m := functionCode.FindStringSubmatch(strings.ToLower(text)); m != nil {
 		return [...]string{"coil", "discrete", "holding", "input"}[m[1][0]-'1']
 	}
-	switch name := strings.TrimPrefix(normalizeName(text), "read"); {
+	switch name := strings.TrimPrefix(areaPrefix.ReplaceAllString(normalizeName(text), ""), "read"); {
 	case strings.HasPrefix(name, "holding"), name == "hr", name == "h", name == "4x":
 		return "holding"
 	case strings.HasPrefix(name, "inputreg"), name == "input", name == "ir", name == "i", name == "3x":
@@ -97,7 +103,9 @@ func orderOf(text string) string {
 var (
 	// addressForm matches an address, then optionally a bit (100.3) or the end of a range (100-103).
 	addressForm = lazyregexp.New(`^(\w+)(?:[.:](\d{1,2})| ?(?:-|–|~|\.\.\.?|/|to) ?(\w+))?$`)
-	bareHex     = lazyregexp.New(`^(?:\d[0-9A-Fa-f]{0,3}|[0-9A-Fa-f]{4})$`)
+	// startsAsAddress tells the first row of a list from its header.
+	startsAsAddress = lazyregexp.New(`^(?:\d|[A-Fa-f]{1,3}\d[[:xdigit:]]{0,2}[hH]?$)`)
+	bareHex         = lazyregexp.New(`^(?:\d[0-9A-Fa-f]{0,3}|[0-9A-Fa-f]{4})$`)
 )
 
 var (

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
 	"banyan/internal/text/lazyregexp"
-	"banyan/internal/text/sheet"
 	"banyan/model"
 )
 
@@ -22,13 +22,13 @@ var roles = []role{
 		startaddress startregister registerstart addresshex hexaddress addressdec decaddress decimaladdress pduaddress protocoladdress
 		reference adresse registeradresse`},
 	{"end", "endaddress addressend addrend endregister registerend lastaddress lastregister"},
-	{"name", "name parameter parametername variable variablename signal signalname registername point pointname tag tagname label measurement bezeichnung"},
-	{"description", "description comment comments remark remarks note notes meaning beschreibung"},
+	{"name", "name parameter parametername variable variablename signal signalname registername point pointname tag tagname label title measurement bezeichnung"},
+	{"description", "description comment comments remark remarks note notes info meaning beschreibung"},
 	{"type", "type datatype format dataformat valuetype datentyp typ"},
 	{"area", "area registertype regtype table objecttype function functioncode readfunction fc funktionscode"},
 	{"size", "size length len words registers quantity count bytes numberofregisters noofregisters wordcount länge"},
 	{"unit", "unit units engineeringunit engineeringunits uom einheit"},
-	{"scale", "scale scaling scalefactor scalingfactor factor gain multiplier resolution divisor divider faktor skalierung"},
+	{"scale", "scale scaling scalefactor scalingfactor factor gain multiplier resolution divisor divider divisionfactor faktor skalierung"},
 	{"decimals", "decimals decimalplaces decimalpoint dp nachkommastellen"},
 	{"offset", "valueoffset offset"},
 	{"access", "access rw readwrite accesstype permission writable writeable zugriff"},
@@ -66,74 +66,64 @@ func (r role) candidates(header []model.Cell) (found []int) {
 	return found
 }
 
-// readTable parses the file. The header is the first row that has an address column.
-func (c *converter) readTable(source []byte) error {
-	o := c.Options.Options
-	var wanted []string
-	if name := c.Columns["address"]; name != "" {
-		wanted, o.Columns = []string{name}, []string{name}
-	} else {
-		o.Fits = func(table *model.Sheet) bool {
-			return roles[0].candidates(table.Header) != nil ||
-				slices.ContainsFunc(table.Rows[:min(len(table.Rows), 20)], func(row []model.Cell) bool { return roles[0].candidates(row) != nil })
+// assignColumns gives each role its column: the one that --column names, or else one with a usual
+// header.
+func (c *converter) assignColumns() error {
+	c.columns = map[string]int{}
+	var problems []string
+	for _, name := range slices.Sorted(maps.Keys(c.Columns)) {
+		if err := c.assignColumn(name, c.Columns[name]); err != nil {
+			problems = append(problems, fmt.Sprintf("--column %.40s: %v", name, err))
 		}
 	}
-	text, err := sheet.Read(source, o)
-	if err != nil {
-		return sheet.WithFlag(err)
-	}
-	if c.table, err = model.ParseSheet(text, wanted); err != nil {
-		return err
-	}
-	if wanted == nil && roles[0].candidates(c.table.Header) == nil {
-		for _, row := range c.table.Rows[:min(len(c.table.Rows), 20)] {
-			if found := roles[0].candidates(row); found != nil {
-				if c.table, err = model.ParseSheet(text, []string{row[found[0]].Text}); err != nil {
-					return err
-				}
-				break
-			}
+	for _, r := range roles {
+		if _, given := c.Columns[r.name]; !given && problems == nil {
+			c.chooseColumn(r)
 		}
+	}
+	if problems == nil && !c.has("address") {
+		problems = append(problems, "no column looks like the register's address: give its header or its number with --column address=")
+	}
+	if problems == nil {
+		return nil
+	}
+
+	var names []string
+	for _, cell := range c.table.Header[:min(len(c.table.Header), 30)] {
+		names = append(names, cell.Text)
+	}
+	return &model.SheetError{Line: c.line(c.table.Header), Column: 1, Detail: fmt.Sprintf("%s; the columns are %.40q", strings.Join(problems, "; "), names)}
+}
+
+// assignColumn gives a role the column with a header or a number.
+func (c *converter) assignColumn(name, column string) error {
+	found := c.table.Find(column)
+	if number, _ := strconv.Atoi(column); number >= 1 && number <= len(c.table.Header) {
+		found = []int{number - 1}
 	}
 	switch {
-	case c.table.Truncated:
-		return errors.New("it has too many cells")
-	case len(c.table.Header) == 0:
-		return errors.New("it is empty")
+	case !slices.ContainsFunc(roles, func(r role) bool { return r.name == name }):
+		return errors.New("there is no such role, see --help")
+	case column == "none":
+	case len(found) == 0:
+		return fmt.Errorf("there is no column %.40q", column)
+	case len(found) > 1:
+		return fmt.Errorf("%d columns are called %.40q, so give a number, such as %d", len(found), column, found[0]+1)
+	case c.used(found[0]):
+		return fmt.Errorf("%s already has a role", c.table.ColumnName(found[0]))
+	default:
+		c.columns[name] = found[0]
 	}
 	return nil
 }
 
-// assignColumns gives each role its column: the one that --column names, or else one with a usual
-// header.
-func (c *converter) assignColumns() error {
-	header := c.table.Header
-	c.columns = map[string]int{}
-	for _, name := range slices.Sorted(maps.Keys(c.Columns)) {
-		found := c.table.Find(c.Columns[name])
-		switch {
-		case !slices.ContainsFunc(roles, func(r role) bool { return r.name == name }):
-			return fmt.Errorf("--column: %.40q is not a role; see --help", name)
-		case len(found) == 1:
-			c.columns[name] = found[0]
-		case c.Columns[name] != "none":
-			return c.headerError("%d columns are called %.40q", len(found), c.Columns[name])
-		}
+// report says which columns are used for what, and which columns and lines are not.
+func (c *converter) report() string {
+	roles := map[int]string{}
+	for role, column := range c.columns {
+		roles[column] = role
 	}
-	for _, r := range roles {
-		if _, given := c.Columns[r.name]; !given {
-			c.chooseColumn(r)
-		}
-	}
-	if !c.has("address") {
-		return c.headerError("no column looks like the register's address: name it with --column address=HEADER")
-	}
-	for i, cell := range header {
-		if !c.used(i) && cell.Text != "" {
-			c.note(c.line(header), "the column %.60q is not used; --column ROLE=HEADER gives it a role", cell.Text)
-		}
-	}
-	return nil
+	return c.table.Report(roles, c.workbook)
 }
 
 func roleNamed(name string) role {
@@ -157,13 +147,20 @@ func (c *converter) hinted(name string) (found []int) {
 // chooseColumn picks the column of a role, and asks the user if the choice is ambiguous.
 func (c *converter) chooseColumn(r role) {
 	found := slices.DeleteFunc(r.candidates(c.table.Header), c.used)
-	if r.name == "type" || r.name == "area" { // a column called "Type" can have either role, so its cells decide
-		found = slices.DeleteFunc(slices.Concat(roleNamed("type").candidates(c.table.Header), roleNamed("area").candidates(c.table.Header)), func(i int) bool {
-			if c.used(i) || c.namesAreas(i) != (r.name == "area") {
-				return true
-			}
-			return r.name == "type" && !slices.Contains(found, i)
+	switch r.name { // a column called "Type", "Register type" or "Size" can have several roles, so its cells decide
+	case "area":
+		found = slices.DeleteFunc(slices.Concat(roleNamed("type").candidates(c.table.Header), found), func(i int) bool {
+			return c.used(i) || !c.mostlyHas(i, isArea)
 		})
+	case "type":
+		if found = slices.DeleteFunc(found, func(i int) bool { return c.mostlyHas(i, isArea) }); len(found) > 0 {
+			break
+		}
+		for i := range c.table.Header {
+			if !c.used(i) && c.mostlyHas(i, isType) {
+				found = append(found, i)
+			}
+		}
 	}
 	q := Question{Flag: "--column " + r.name + "=", Text: "Which column has the " + r.name + "?"}
 	none := "" // what the answer "none" means, if that answer is offered
@@ -193,24 +190,42 @@ func (c *converter) chooseColumn(r role) {
 		return
 	}
 	for _, i := range found {
-		q.Choices = append(q.Choices, Choice{c.table.Header[i].Text, fmt.Sprintf("column %d", i+1)})
+		q.Choices = append(q.Choices, Choice{c.columnValue(i), fmt.Sprintf("column %d", i+1)})
 	}
 	if offersNone {
 		q.Choices = append(q.Choices, Choice{"none", none})
 	}
 	chosen := c.answer(new(string), q)
-	if at := slices.IndexFunc(found, func(i int) bool { return c.table.Header[i].Text == chosen }); at >= 0 {
+	if at := slices.IndexFunc(found, func(i int) bool { return c.columnValue(i) == chosen }); at >= 0 {
 		c.columns[r.name] = found[at]
 	}
 }
 
-// namesAreas reports whether most filled cells of a column are register areas or function codes.
-func (c *converter) namesAreas(column int) bool {
+// plainHeader matches a header that --column and a shell take as it is, within double quotes.
+var plainHeader = lazyregexp.New(`^\pL[\pL\d ()./_-]*$`)
+
+// columnValue returns what --column needs to name a column: its header, or else its number.
+func (c *converter) columnValue(column int) string {
+	if name := c.table.Header[column].Text; plainHeader.MatchString(name) && name != "none" && len(c.table.Find(name)) == 1 {
+		return name
+	}
+	return strconv.Itoa(column + 1)
+}
+
+func isArea(text string) bool { return areaOf(text) != "" }
+
+func isType(text string) bool {
+	format, _ := formatOf(text)
+	return format != "" || byteType.MatchString(text)
+}
+
+// mostlyHas reports whether most filled cells of a column pass a test.
+func (c *converter) mostlyHas(column int, test func(string) bool) bool {
 	votes := 0
 	for _, row := range c.table.Rows {
 		switch {
 		case column >= len(row) || row[column].Text == "":
-		case areaOf(row[column].Text) != "":
+		case test(row[column].Text):
 			votes++
 		default:
 			votes--
@@ -219,8 +234,15 @@ func (c *converter) namesAreas(column int) bool {
 	return votes > 0
 }
 
-func (c *converter) headerError(format string, args ...any) error {
-	return &model.SheetError{Line: c.line(c.table.Header), Column: 1, Detail: fmt.Sprintf(format, args...)}
+// unknownAreas returns a sentence about an unused column that is called like one of areas, or "".
+func (c *converter) unknownAreas() string {
+	for _, i := range roleNamed("area").candidates(c.table.Header) {
+		at := slices.IndexFunc(c.table.Rows, func(row []model.Cell) bool { return i < len(row) && row[i].Text != "" && !isArea(row[i].Text) })
+		if !c.used(i) && at >= 0 {
+			return fmt.Sprintf(" The column %s is not used, since %.40q is not a known area.", c.table.ColumnName(i), c.table.Rows[at][i].Text)
+		}
+	}
+	return ""
 }
 
 func (c *converter) used(column int) bool {

@@ -1,6 +1,7 @@
 package registerlist
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -60,7 +61,7 @@ func (c *converter) locate(points []*point) []*point {
 	return slices.DeleteFunc(points, func(p *point) bool {
 		err := c.locateOne(p, numbering)
 		if err != nil {
-			c.note(p.line, "%.60q is left out: %v", p.title, err)
+			c.leaveOut(p.line, p.title, err)
 		}
 		return err != nil
 	})
@@ -78,8 +79,8 @@ func (c *converter) locateOne(p *point, numbering string) error {
 		}
 		p.area, p.address = area, address
 	}
-	if p.area == "" {
-		p.area = c.answer(&c.Area, Question{Flag: "--area ", Text: "Which registers are those whose rows do not say?", Choices: []Choice{
+	if p.area = cmp.Or(p.area, c.Area); p.area == "" {
+		p.area = c.answer(&c.Area, Question{Flag: "--area ", Text: "Which registers are those whose rows do not say?" + c.unknownAreas(), Choices: []Choice{
 			{"holding", "read with function 3"}, {"input", "function 4"}, {"coil", "function 1"}, {"discrete", "function 2"},
 		}})
 	}

@@ -5,6 +5,7 @@ package registerlist
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -48,14 +49,15 @@ func (q *Question) Match(typed string) string {
 // Options are the answers that are known beforehand. Empty ones are asked for if they matter.
 type Options struct {
 	sheet.Options
-	Numbering string            // 0, 1 or reference
-	WordOrder string            // high-first, low-first, or an order of the driver
-	Area      string            // for rows that name no area
-	Scale     string            // multiply, divide or exponent
-	Type      string            // for rows that name no type, or a type without a width
-	Columns   map[string]string // the header of each role's column, or "none"
-	Registers string            // ranges of the list's numbers to convert, like 800-899,2600; empty for all
-	Writable  bool              // keep the write access that the list states
+	Numbering   string            // 0, 1 or reference
+	WordOrder   string            // high-first, low-first, or an order of the driver
+	Area        string            // for rows that name no area
+	Scale       string            // multiply, divide or exponent
+	Type        string            // for rows that name no type, or a type without a width
+	Columns     map[string]string // the header or number of each role's column, or "none"
+	Registers   string            // ranges of the list's numbers to convert, like 800-899,2600; empty for all
+	SkipInvalid bool              // leave out the rows that would be Problems
+	Writable    bool              // keep the write access that the list states
 
 	// Ask returns the Value of a choice. If it returns "", the conversion continues only to find
 	// further questions, and the caller must discard the result.
@@ -64,8 +66,9 @@ type Options struct {
 
 // Note reports a row that was not converted, or something that the user should check.
 type Note struct {
-	Line int
-	Text string
+	Line   int
+	Text   string
+	reason string // set in the last row that is named for a reason
 }
 
 // Result is a converted list.
@@ -73,6 +76,9 @@ type Result struct {
 	Profile string // YAML; empty if no row was converted
 	Points  int
 	Notes   []Note
+	Report  string // which columns are used for what, and which columns and lines are not
+	// Problems are the rows with a cell that does not fit its column. If there is one, Profile is empty.
+	Problems []Note
 }
 
 // converter holds one conversion.
@@ -86,10 +92,10 @@ type converter struct {
 	sizePerRegister  int            // the size column's value for one register: 1, 2 (bytes) or 16 (bits); 0 if unknown
 	charsPerRegister int            // the same for the length in a type like String[8]
 	hasBits          bool           // some address has a bit suffix other than 0, so 100.0 means bit 0
-	paddedRowLength  int            // the length of all rows, which may include unnamed columns; 0 if they differ
 	scales           []float64      // of all rows, also those that are not selected
-	notes            []Note
-	askErr           error // the first error that Ask returned
+	notes, problems  []Note
+	omitted          map[string]int // how many rows are left out or refused for each reason
+	askErr           error          // the first error that Ask returned
 }
 
 // Parse converts a list. An error about a position is a *model.SheetError.
@@ -97,7 +103,7 @@ func Parse(source []byte, title string, o Options) (*Result, error) {
 	if len(source) > MaxBytes {
 		return nil, fmt.Errorf("it has more than %d bytes", MaxBytes)
 	}
-	c := &converter{Options: o, workbook: sheet.IsWorkbook(source)}
+	c := &converter{Options: o, workbook: sheet.IsWorkbook(source), omitted: map[string]int{}}
 	if err := cmp.Or(c.checkOptions(), c.readTable(source)); err != nil {
 		return nil, err
 	}
@@ -120,7 +126,10 @@ func Parse(source []byte, title string, o Options) (*Result, error) {
 		return nil, c.askErr
 	}
 	slices.SortStableFunc(c.notes, func(a, b Note) int { return a.Line - b.Line })
-	return &Result{Profile: write(title, points), Points: len(points), Notes: c.notes}, nil
+	if c.problems != nil {
+		points = nil
+	}
+	return &Result{Profile: write(title, points), Points: len(points), Notes: c.withCounts(c.notes), Problems: c.withCounts(c.problems), Report: c.report()}, nil
 }
 
 func (c *converter) checkOptions() error {
@@ -166,7 +175,41 @@ func (c *converter) answer(option *string, q Question) string {
 }
 
 func (c *converter) note(line int, format string, args ...any) {
-	c.notes = append(c.notes, Note{line, fmt.Sprintf(format, args...)})
+	c.notes = append(c.notes, Note{Line: line, Text: fmt.Sprintf(format, args...)})
+}
+
+// misfit is the error for a cell that does not fit its column. It suggests that the list is misread, so it
+// stops the conversion. Other errors are about rows that are understood, and cannot be converted.
+type misfit struct{ error }
+
+func misfitf(format string, args ...any) error { return misfit{fmt.Errorf(format, args...)} }
+
+// maxNamedRows is how many rows are named for one reason. The others are counted.
+const maxNamedRows = 5
+
+// leaveOut records why a row gives no point.
+func (c *converter) leaveOut(line int, title string, err error) {
+	to, format := &c.notes, "%.60q is left out: %v"
+	if _, is := errors.AsType[misfit](err); is && !c.SkipInvalid {
+		to, format = &c.problems, "%.60q: %v"
+	}
+	note := Note{Line: line, Text: fmt.Sprintf(format, title, err)}
+	if c.omitted[err.Error()]++; c.omitted[err.Error()] == maxNamedRows {
+		note.reason = err.Error()
+	}
+	if c.omitted[err.Error()] <= maxNamedRows {
+		*to = append(*to, note)
+	}
+}
+
+// withCounts adds the number of rows that leaveOut did not name.
+func (c *converter) withCounts(notes []Note) []Note {
+	for i, note := range notes {
+		if more := c.omitted[note.reason] - maxNamedRows; more > 0 {
+			notes[i].Text += fmt.Sprintf(" (also %d more rows)", more)
+		}
+	}
+	return notes
 }
 
 // line returns the position of a row as the user sees it: its row in a workbook, or its line in CSV.

@@ -31,7 +31,7 @@ func convert(t *testing.T, list string, o Options) (result *Result, text, asked 
 	if result.Points > 0 {
 		devicetest.Profile(t, modbus.Check, result.Profile)
 	}
-	return result, result.Profile + fmt.Sprint(result.Notes), strings.TrimSpace(asked)
+	return result, fmt.Sprint(result.Profile, result.Notes, " problems ", result.Problems, result.Report), strings.TrimSpace(asked)
 }
 
 func TestAsksOnlyWhatIsOpen(t *testing.T) {
@@ -77,7 +77,7 @@ func TestRows(t *testing.T) {
 		"1;a;u32;;;;\n2;b;u16;;;;":                      `{3 "b" shares a register with line 2`,
 		"1;a;int;;;;":                                   `{2 "a" is left out: the width of "int" is not given`,
 		"1;a;BCD;;;;":                                   `the type "BCD" is not supported`,
-		"1;a;u16;;;A_SF;":                               "is left out: its scale",
+		"1;a;u16;;;A_SF;":                               "is left out: its scale is in another register",
 		"1;a;u16;;;;W":                                  "it cannot be read",
 		"1;a;u16":                                       "the row has 3 cells",
 		"0;a;u16;;;;":                                   "its address -1 is outside",
@@ -123,6 +123,47 @@ func TestVendorsHabits(t *testing.T) {
 		if _, text, asked := convert(t, c.list, Options{Area: "holding", Scale: c.scale}); asked != c.asked || !strings.Contains(text, c.want) {
 			t.Errorf("%q: asked %q, want %q and %q in\n%s", c.list, asked, c.asked, c.want, text)
 		}
+	}
+}
+
+// TestColumnsAndMisfits: every column is accounted for, and a cell that does not fit stops the conversion.
+func TestColumnsAndMisfits(t *testing.T) {
+	const header = "Address;Name;Type;Unit;Scale\n0;a;u16;;\n"
+	for _, c := range []struct {
+		list, columns string
+		points        int
+		want          string
+	}{
+		{"Pump;;;\nTitle;Register type;Register;Size of variable;Min\na;MODBUS_INPUT_REGISTER;0;s16;1", "", 1,
+			`columns used: "Title" as name, "Register type" as area, "Register" as address, "Size of variable" as type; columns left out: "Min"; lines left out: 1 "Pump"`},
+		{"Register type;Register;Size\nMODBUS_INPUT_REGISTER;0;s16", "", 1, "area: input, format: int16"},
+		{"0;a;s16\n1;b;u16", "address=1 name=2", 2, "a: {register: 0, area: holding, format: int16"},
+		{"Pump\nID;Name;Type\n0;a;s16", "address=1", 1, `"ID" as address, "Name", "Type"`},
+		{"Address;X;X\n0;u16;s16", "type=3", 1, "format: int16"},
+		{header + "x;b;u16;;\n2;c;u16;;ten", "", 0, `problems [{3 "b": "x" is not an address } {4 "c": its scale: "ten" is not a number`},
+		{header + "1;b;u16;;ten", "scale=none", 2, `columns left out: "Scale"`},
+		{header + "1;b;u16;V/256;", "", 0, "may be a scale; --column unit=none"},
+		{header + "1;b;u16;V/256;", "unit=none", 2, ""},
+		{header + "Alarms;;;;\n1;b;u16;;", "", 2, `"Alarms" is left out`},
+		{header + strings.Repeat("1;b;u8;;\n", 9), "", 1, `{7 "b" is left out: the type "u8" is not supported (also 4 more rows)`},
+	} {
+		o := Options{Area: "holding", Columns: map[string]string{}}
+		for pair := range strings.FieldsSeq(c.columns) {
+			role, column, _ := strings.Cut(pair, "=")
+			o.Columns[role] = column
+		}
+		if result, text, asked := convert(t, c.list, o); asked != "" || result.Points != c.points || !strings.Contains(text, c.want) {
+			t.Errorf("%q: asked %q, want %d points and %q in\n%s", c.list, asked, c.points, c.want, text)
+		}
+		o.SkipInvalid = true
+		if result, text, _ := convert(t, c.list, o); result.Points == 0 {
+			t.Errorf("%q with --skip-invalid: %s", c.list, text)
+		}
+	}
+
+	_, err := Parse([]byte(header), "Meter", Options{Columns: map[string]string{"name": "Name", "type": "2", "unit": "Einheit"}})
+	if want := `--column type: "Name" already has a role; --column unit: there is no column "Einheit"`; err == nil || !strings.Contains(err.Error(), want) {
+		t.Error(err)
 	}
 }
 

@@ -31,7 +31,7 @@ type point struct {
 func (c *converter) readPoints(selected func(int) bool) (points []*point) {
 	section := "" // the area that the last heading named
 	for _, row := range c.table.Rows {
-		filled := slices.DeleteFunc(slices.Clone(row), func(cell model.Cell) bool { return cell.Text == "" })
+		filled := filledCells(row)
 		if len(filled) == 1 && headingArea(filled[0].Text) != "" {
 			section = headingArea(filled[0].Text)
 			c.note(c.line(row), "the rows below %.60q are of the area %s, unless they name another", filled[0].Text, section)
@@ -47,7 +47,7 @@ func (c *converter) readPoints(selected func(int) bool) (points []*point) {
 		case known && !selected(number):
 			c.notes = c.notes[:noted]
 		case err != nil:
-			c.note(p.line, "%.60q is left out: %v", cmp.Or(p.title, row[0].Text), err)
+			c.leaveOut(p.line, cmp.Or(p.title, filled[0].Text), err)
 		default:
 			// A spreadsheet takes 100.10 for a number, and drops its zero.
 			n := len(points)
@@ -72,9 +72,8 @@ func (c *converter) startNumber(row []model.Cell) (int, bool) {
 	return number, err == nil
 }
 
-// detectLayout determines from all rows whether addresses have bit suffixes, whether the rows have
-// unnamed columns, and whether the length in String[8] counts registers or characters. The distance
-// to the next row's address decides the last.
+// detectLayout determines from all rows whether addresses have bit suffixes, and whether the length
+// in String[8] counts registers or characters. The distance to the next row's address decides that.
 func (c *converter) detectLayout() {
 	rows, votes := c.table.Rows, map[int]int{}
 	for i, row := range rows {
@@ -95,9 +94,6 @@ func (c *converter) detectLayout() {
 		c.charsPerRegister = 1
 	} else if votes[2] > votes[1] {
 		c.charsPerRegister = 2
-	}
-	if slices.ContainsFunc(rows, c.table.Fit) && !slices.ContainsFunc(rows, func(row []model.Cell) bool { return len(row) != len(rows[0]) }) {
-		c.paddedRowLength = len(rows[0])
 	}
 }
 
@@ -147,11 +143,12 @@ func (c *converter) detectConventions() {
 // readRow fills p from a row. An error says why the row is left out.
 func (c *converter) readRow(p *point, row []model.Cell) error {
 	access := normalizeName(c.cell(row, "access"))
+	_, hasNumber := c.startNumber(row)
 	switch {
-	case c.cell(row, "address") == "":
+	case c.cell(row, "address") == "", len(filledCells(row)) == 1 && !hasNumber:
 		return errors.New("it has no address")
-	case !c.table.Fit(row) && len(row) != c.paddedRowLength:
-		return fmt.Errorf("the row has %d cells, the header %d", len(row), len(c.table.Header))
+	case !c.table.Fit(row):
+		return misfitf("the row has %d cells, the header %d", len(row), len(c.table.Header))
 	case slices.Contains([]string{"reserved", "reserve", "unused", "notused", "spare"}, normalizeName(p.title)),
 		c.cell(row, "type") == "" && slices.ContainsFunc(row, func(cell model.Cell) bool { return normalizeName(cell.Text) == "reserved" }):
 		return errors.New("it has no value")
@@ -160,7 +157,7 @@ func (c *converter) readRow(p *point, row []model.Cell) error {
 	}
 	if text := c.cell(row, "area"); text != "" {
 		if p.area = areaOf(text); p.area == "" {
-			return fmt.Errorf("%.40q is not a register area or a read function", text)
+			return misfitf("%.40q is not a register area or a read function; --column area=none with --area gives all rows one", text)
 		}
 	}
 	p.description, p.writable = c.cell(row, "description"), slices.Contains([]string{"rw", "wr", "readwrite"}, access) ||
@@ -173,7 +170,7 @@ func (c *converter) readRow(p *point, row []model.Cell) error {
 	}
 	if text := c.cell(row, "order"); text != "" && p.registers > 1 && p.format != "string" {
 		if p.order = orderOf(text); p.order == "" && c.WordOrder == "" {
-			return fmt.Errorf("the order %.40q is not clear: give --word-order", text)
+			return misfitf("the order %.40q is not clear: give --word-order", text)
 		}
 	}
 	role := "values"
@@ -198,12 +195,12 @@ func (c *converter) readAddress(p *point, row []model.Cell) (err error) {
 	m := addressForm.FindStringSubmatch(address)
 	switch {
 	case roundThousand.MatchString(address):
-		return fmt.Errorf("%.40q is not an address: its zeros may be thousands or decimals, so write it without a separator", address)
+		return misfitf("%.40q is not an address: its zeros may be thousands or decimals, so write it without a separator", address)
 	case m == nil:
-		return fmt.Errorf("%.40q is not an address", address)
+		return misfitf("%.40q is not an address", address)
 	}
 	if p.number, err = c.parseAddress(m[1]); err != nil {
-		return err
+		return misfit{err}
 	}
 	if format, _ := formatOf(c.cell(row, "type")); !c.hasBits && format != "bit" {
 		m[2] = "" // 100.0 is how some programs write a number
@@ -212,6 +209,9 @@ func (c *converter) readAddress(p *point, row []model.Cell) (err error) {
 		if p.bit, err = strconv.Atoi(text); err != nil || p.bit < 0 || p.bit > 15 {
 			return fmt.Errorf("%.40q is not one bit from 0 to 15", text)
 		}
+	}
+	if text := c.cell(row, "size"); text != "" && !strings.ContainsAny(text, "0123456789") {
+		return misfitf("%.40q is not a size; --column size=none ignores the column", text)
 	}
 	if size, _ := strconv.Atoi(c.cell(row, "size")); size > 0 && size < 1<<16 && c.sizePerRegister > 0 {
 		p.registers = (size + c.sizePerRegister - 1) / c.sizePerRegister
@@ -222,7 +222,7 @@ func (c *converter) readAddress(p *point, row []model.Cell) (err error) {
 	if end := cmp.Or(m[3], c.cell(row, "end")); end != "" {
 		last, err := c.parseAddress(end)
 		if err != nil || last < p.number {
-			return fmt.Errorf("%.40q is not a range of addresses", m[0])
+			return misfitf("%.40q is not a range of addresses", m[0])
 		}
 		p.registers = last - p.number + 1
 	}
@@ -258,7 +258,7 @@ func (c *converter) readFormat(p *point, row []model.Cell) error {
 	case format == "string":
 		registers = p.registers
 	case p.registers != 0 && p.registers != registers:
-		return fmt.Errorf("a %s has %d registers, but the list gives it %d", format, registers, p.registers)
+		return misfitf("a %s has %d registers, but the list gives it %d", format, registers, p.registers)
 	}
 	p.format, p.registers = format, registers
 	return nil
@@ -270,6 +270,8 @@ var (
 	// value of one raw count.
 	scaledUnit  = lazyregexp.New(`^(-?(?:0[.,]\d{1,9}|10{0,9}|1[.,]00?)) ?([\pL°%℃].*)?$`)
 	dividedUnit = lazyregexp.New(`^(?:1/(10{1,9}) ?([\pL°%℃].*)?|([\pL°%℃]+) ?/ ?(10{1,9}))$`)
+	// unitWithNumber matches the other units that may have a scale, such as 5 min and V/256, but not 1/min.
+	unitWithNumber = lazyregexp.New(`^(?:[x×*/] ?|1/)?\d[\d.,]* ?[\pL°%℃]*$|^[\pL°%℃]+ ?[×*/] ?\d[\d.,]*$`)
 	// timesUnit matches x10 V and V*10, which vendors use for a factor as well as for a divisor.
 	timesUnit = lazyregexp.New(`^(?:[x×*] ?(0[.,]\d{1,9}|10{1,9}) ?([\pL°%℃].*)?|([\pL°%℃]+?) ?[x×*] ?(0[.,]\d{1,9}|10{1,9}))$`)
 )
@@ -310,7 +312,7 @@ func (c *converter) readScale(p *point, row []model.Cell) (err error) {
 	} else if text := c.cell(row, "decimals"); text != "" && !strings.HasPrefix(p.format, "float") {
 		places, err := strconv.Atoi(text)
 		if err != nil || places < 0 || places > 9 {
-			return fmt.Errorf("%.40q is not a number of decimals", text)
+			return misfitf("%.40q is not a number of decimals; --column decimals=none ignores the column", text)
 		}
 		p.scale, p.scaleIsFactor = math.Pow10(-places), true
 	}
@@ -319,25 +321,30 @@ func (c *converter) readScale(p *point, row []model.Cell) (err error) {
 	} else if found {
 		agrees := p.scale == 1 || p.scale == number || p.scale == 1/number
 		if !agrees || number == 0 {
-			return fmt.Errorf("its unit %.40q and its scale disagree", p.unit)
+			return misfitf("its unit %.40q and its scale disagree; --column unit=none or --column scale=none ignores one", p.unit)
 		}
 		p.scale = number
 		p.unit = unit
 		p.scaleIsFactor = isFactor
 		p.hasScale = true
+	} else if unitWithNumber.MatchString(p.unit) {
+		return misfitf("the number in its unit %.40q may be a scale; --column unit=none ignores the column", p.unit)
 	}
 	return nil
 }
 
 func (c *converter) decimal(role, text string) (float64, error) {
 	v, err := c.table.Value(model.TypeFloat64, c.columns[role], text)
-	if err != nil {
-		return 0, fmt.Errorf("its %s: %w", role, err)
+	switch {
+	case err != nil && strings.HasSuffix(strings.ToUpper(text), "SF"): // as SunSpec calls them
+		return 0, fmt.Errorf("its %s is in another register, %.40q", role, text)
+	case err != nil:
+		return 0, misfitf("its %s: %w; --column %[1]s=none ignores the column", role, err)
 	}
 	size := math.Abs(v.Float64())
 	outOfRange := size > 1e30 || size != 0 && size < 1e-30
 	if v.IsNone() || math.IsNaN(size) || outOfRange {
-		return 0, fmt.Errorf("its %s %.40q is not a usable number", role, text)
+		return 0, misfitf("its %s %.40q is not a usable number", role, text)
 	}
 	return v.Float64(), nil
 }
