@@ -3,6 +3,8 @@ package promparser
 import (
 	"strings"
 	"testing"
+
+	"github.com/prometheus/prometheus/promql/parser"
 )
 
 func TestErrorsNameNoFeatureFlag(t *testing.T) {
@@ -17,4 +19,14 @@ func TestErrorsNameNoFeatureFlag(t *testing.T) {
 			t.Errorf("%s: %v", query, err)
 		}
 	}
+}
+
+func FuzzParseExpr(f *testing.F) {
+	f.Add("limit_ratio(0.5, sort_by_label(load, 'job'))")
+	f.Fuzz(func(t *testing.T, query string) {
+		_, err := stableParser{parser.NewParser(parser.Options{})}.ParseExpr(query)
+		if err != nil && strings.Contains(err.Error(), "--enable-feature") && !strings.Contains(query, "enable") {
+			t.Errorf("%s: %v", query, err)
+		}
+	})
 }
