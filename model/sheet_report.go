@@ -13,6 +13,16 @@ func (s *Sheet) ColumnName(column int) string {
 	return fmt.Sprint("column ", column+1)
 }
 
+// Footer returns those of LeftOut that stand below the last row, or nil.
+func (s *Sheet) Footer() []Cell {
+	for i, c := range s.LeftOut {
+		if len(s.Rows) > 0 && c.Line > s.Rows[len(s.Rows)-1][0].Line {
+			return s.LeftOut[i:]
+		}
+	}
+	return nil
+}
+
 // Report says in one line which columns an import uses for what, and which columns and lines it leaves out.
 // roles has what each used column is for. In a workbook, lines are counted as rows.
 func (s *Sheet) Report(roles map[int]string, isWorkbook bool) string {

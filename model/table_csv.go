@@ -16,8 +16,8 @@ func parseTable(text string) (Value, error) {
 	if err != nil {
 		return v, err
 	}
-	if n := len(sheet.LeftOut); n > 0 && sheet.LeftOut[n-1].Line > sheet.Rows[len(sheet.Rows)-1][0].Line {
-		return Value{}, invalidf("line %d looks like a footer: remove it, or move it up if it is a row", sheet.LeftOut[n-1].Line)
+	if footer := sheet.Footer(); footer != nil {
+		return Value{}, invalidf("line %d looks like a footer: remove it, or move it up if it is a row", footer[0].Line)
 	}
 	for _, row := range sheet.Rows {
 		for i, name := range sheet.Header {

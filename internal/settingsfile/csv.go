@@ -57,6 +57,9 @@ func (f *File) csv(from text, options sheet.Options, open Open) *rows {
 		}
 		all.instances = append(all.instances, i)
 	}
+	if footer := table.Footer(); footer != nil {
+		f.footers = append(f.footers, at(footer, 0))
+	}
 	all.report = from.value + ": " + table.Report(roles, workbook)
 	return all
 }

@@ -80,6 +80,21 @@ instances:
 	}
 }
 
+func TestFooterStopsAPrune(t *testing.T) {
+	const file = "templates: {t: {kind: simulator}}\ninstances: [{template: t, path: '/devices/${name}', from: list.csv}]"
+	state := empty()
+	state.put(&Context{Path: model.MustPath("/devices/Total"), Kind: state.Kinds["simulator"]})
+	for _, prune := range []bool{false, true} {
+		f, err := Read("f.yaml", []byte(file), func(string) ([]byte, error) { return []byte("name,room\na,Hall\nb,Gate\nTotal,\n"), nil })
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err = f.Plan(state, Options{Prune: prune}); (err != nil) != prune || prune && !strings.Contains(err.Error(), "list.csv:4:") {
+			t.Errorf("with prune %t: %v", prune, err)
+		}
+	}
+}
+
 // TestListIsAccountedFor: the notes name every column and line that gives no device, in a few lines.
 func TestListIsAccountedFor(t *testing.T) {
 	const file = `

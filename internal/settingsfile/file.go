@@ -27,7 +27,8 @@ type File struct {
 	problems *problems
 	reader   *yamlfile.Reader
 
-	emptyLists []text // the spreadsheets that give no instance
+	emptyLists []text  // the spreadsheets that give no instance
+	footers    []place // where lists have lines that were left out, and could be instances
 }
 
 // desiredContext is the desired state of one context.

@@ -28,6 +28,9 @@ func (p *planner) prune() {
 	if !removes {
 		return
 	}
+	for _, at := range p.footers {
+		p.problems.add(at, "remove the line, or move it up if it is a row", "this line looks like a footer, and --prune would remove its context if it is none")
+	}
 	for _, list := range p.emptyLists {
 		p.plan.EmptyLists = append(p.plan.EmptyLists, list.value)
 		if !p.options.AllowEmptyLists {
