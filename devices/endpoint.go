@@ -61,3 +61,34 @@ func CheckHost(name, host string) error {
 	}
 	return nil
 }
+
+// AddressSettings say where a device is. The first one that is set counts.
+var AddressSettings = []string{"address", "host", "url", "server"}
+
+// HostsIn returns the host and port of a URL, and any other address as it is.
+func HostsIn(address string) string {
+	_, rest, isURL := strings.Cut(address, "://")
+	if !isURL {
+		return address
+	}
+	authority := rest[:strings.IndexAny(rest+"/", "/?#")]
+	return authority[strings.LastIndexByte(authority, '@')+1:]
+}
+
+// CheckNewAddress refuses a mistyped IP address, such as 127.0.0.300, in a list of hosts, endpoints or
+// URLs. A host name never ends in a number (RFC 1123, section 2.1). Drivers do not check this, because
+// some resolvers accept forms like 127.1, and a stored device must keep working.
+func CheckNewAddress(name, text string) error {
+	for host := range strings.FieldsSeq(strings.ReplaceAll(HostsIn(text), ",", " ")) {
+		if bare, _, err := net.SplitHostPort(host); err == nil {
+			host = bare
+		}
+		labels := strings.Split(strings.TrimSuffix(host, "."), ".")
+		last := labels[len(labels)-1]
+		endsInNumber := last != "" && strings.Trim(last, "0123456789") == ""
+		if _, err := netip.ParseAddr(host); err != nil && endsInNumber {
+			return BadSetting(name, "%.100q is not a valid IP address, and a host name cannot end in a number", host)
+		}
+	}
+	return nil
+}

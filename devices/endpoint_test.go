@@ -37,6 +37,19 @@ func TestZoneIsAName(t *testing.T) {
 	}
 }
 
+func TestNewAddressDoesNotEndInANumber(t *testing.T) {
+	for text, accepted := range map[string]bool{
+		"127.0.0.300": false, "127.0.0.300:502": false, "10.0.1": false, "010.0.0.1": false, "502": false, "plc.1.": false,
+		"https://u:p@127.0.0.300/a": false, "a:9092, 10.0.0.256:9092": false,
+		"": true, "127.0.0.1": true, "127.0.0.1:502": true, "plc1": true, "1.example.org": true, "10-0-0-1": true, ":514": true,
+		"::ffff:10.0.0.1": true, "[::ffff:10.0.0.1]": true, "[fe80::1%eth0.100]:80": true, "http://a/v1.2?b=1,2": true, "http://[::1]": true,
+	} {
+		if err := CheckNewAddress("address", text); (err == nil) != accepted {
+			t.Errorf("%q: %v", text, err)
+		}
+	}
+}
+
 func FuzzParseEndpoint(f *testing.F) {
 	f.Add("192.0.2.1:80", uint16(0))
 	f.Add("[::1]", uint16(53))

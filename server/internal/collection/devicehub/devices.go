@@ -366,6 +366,9 @@ func (h *Hub) Check(ctx context.Context, p *controller.Proposal) error {
 			return err
 		}
 	}
+	if err := checkNewAddresses(p, spec.Settings); err != nil {
+		return err
+	}
 	for _, s := range p.Settings {
 		if s.Value.IsNone() {
 			delete(spec.Settings, s.Name)
@@ -380,6 +383,21 @@ func (h *Hub) Check(ctx context.Context, p *controller.Proposal) error {
 		return err
 	}
 	return h.checkObligations(ctx, p)
+}
+
+// checkNewAddresses checks the addresses that a proposal brings in. A stored one hinders no other
+// change, nor the undo of a removal.
+func checkNewAddresses(p *controller.Proposal, stored devices.Settings) error {
+	for _, s := range p.Settings {
+		isNew := p.Restores.IsZero() && s.Value.Text() != stored[s.Name].Text()
+		if !isNew || !slices.Contains(devices.AddressSettings, s.Name) {
+			continue
+		}
+		if err := devices.CheckNewAddress(s.Name, s.Value.Text()); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkParent rejects a parent that is not a device of this node, or that would form a cycle. A

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"banyan/access"
+	"banyan/devices"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/controller"
@@ -29,9 +30,6 @@ const (
 	roleVersion
 	roleName
 )
-
-// addressSettings say where a device is. The first one that is set counts.
-var addressSettings = []string{"address", "host", "url", "server"}
 
 // addressTables are the tables whose column "address" is the device's own. In others, such as those
 // of BGP and LLDP, it is a neighbour's.
@@ -157,16 +155,11 @@ func (r *Reader) Host(c *tree.Context) string {
 
 // address returns the setting that says where a device is, and its host and port.
 func (r *Reader) address(c *tree.Context) (name, host string) {
-	for _, name := range addressSettings {
+	for _, name := range devices.AddressSettings {
 		if c.Schema.SettingIndex(name) < 0 {
 			continue
 		}
-		text := r.text(c.Path, name)
-		if _, rest, isURL := strings.Cut(text, "://"); isURL {
-			text = rest[:strings.IndexAny(rest+"/", "/?#")]
-			text = text[strings.LastIndexByte(text, '@')+1:]
-		}
-		if text != "" {
+		if text := devices.HostsIn(r.text(c.Path, name)); text != "" {
 			return name, text
 		}
 	}
