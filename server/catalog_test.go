@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"net/http"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -60,14 +61,41 @@ func TestSpreadsheets(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()
 	n := startNode(t)
-	file := func(text string) string {
-		return fmt.Sprintf(`{"name":"pumps.csv","content":%q}`, base64.StdEncoding.EncodeToString([]byte(text)))
+	file := func(text string, fields ...string) string {
+		return fmt.Sprintf(`{%s"name":"pumps.csv","content":%q}`, strings.Join(fields, ""), base64.StdEncoding.EncodeToString([]byte(text)))
 	}
 	n.expectREST(n.token, http.MethodPost, "/spreadsheets", file("\xef\xbb\xbfname;address\r\n\r\n\"a;1\";10.0.0.5\r\n"), 200,
-		`{"columns":["name","address"],"rows":[{"line":3,"cells":["a;1","10.0.0.5"]}]}`)
+		`{"columns":["name","address"],"rows":[{"line":3,"cells":["a;1","10.0.0.5"]}],"header_line":1}`)
 	n.expectREST(n.token, http.MethodPost, "/spreadsheets", file("name,address\na,1\nb,2,3\n"), 400, "pumps.csv", "line 3 has 3 columns")
 	n.expectREST(n.token, http.MethodPost, "/spreadsheets", file("name,address\n"+strings.Repeat("a,1\n", 10_001)), 400, "more than 10000 rows")
 	n.expectREST(n.token, http.MethodPost, "/spreadsheets", file("PK\x03\x04broken"), 400, "cannot be read")
+
+	n.expectREST(n.token, http.MethodPost, "/spreadsheets", file("Pumps\nname,address\na,1\nb,2,3\nc,4\n", `"lenient":true,`), 200,
+		`{"line":4,"cells":["b","2","3"],"misfit":true}`, `"header_line":2,"left_out":[{"line":1,"cells":["Pumps"]}]`)
+	const western = "name,address\nS\xfcd,1\n"
+	n.expectREST(n.token, http.MethodPost, "/spreadsheets", file(western), 400, "line 2", `"name":"encoding"`)
+	n.expectREST(n.token, http.MethodPost, "/spreadsheets", file(western, `"encoding":"windows-1252",`), 200, "Süd")
+
+	workbook, err := os.ReadFile("../console/tests/testdata/two-sheets.xlsx")
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.expectREST(n.token, http.MethodPost, "/spreadsheets", file(string(workbook)), 400, `"name":"sheet"`)
+	n.expectREST(n.token, http.MethodPost, "/spreadsheets", file(string(workbook), `"lenient":true,`), 200, `"rows":[],"sheets":["North","South"]`)
+	n.expectREST(n.token, http.MethodPost, "/spreadsheets", file(string(workbook), `"sheet":"South",`), 200, "south-1")
+}
+
+func TestMistypedAddressIsRefusedForEveryKind(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	n := startNode(t)
+	for kind, setting := range map[string]string{
+		"ping": `"host":"127.0.0.300"`, "snmp": `"address":"127.0.0.300"`, "modbus": `"address":"127.0.0.300:502"`, "dns": `"server":"127.0.0.300"`,
+		"http": `"url":"http://127.0.0.300/"`, "mqtt": `"url":"mqtt://127.0.0.300"`, "prometheus": `"url":"http://127.0.0.300:9100/metrics"`,
+	} {
+		body := fmt.Sprintf(`{"path":"/devices/d","kind":%q,"texts":{"enabled":"false",%s}}`, kind, setting)
+		n.expectREST(n.token, http.MethodPost, "/contexts", body, 400, "cannot end in a number")
+	}
 }
 
 func TestOwnPassword(t *testing.T) {

@@ -3905,8 +3905,19 @@ type Spreadsheet struct {
 	// Columns The header row.
 	Columns []string `json:"columns"`
 
+	// HeaderLine The line of the header row.
+	//
+	// Examples: 1
+	HeaderLine *int32 `json:"header_line,omitempty"`
+
+	// LeftOut The lines that are not part of the table, such as titles and footers, each with its first cell.
+	LeftOut *[]SpreadsheetRow `json:"left_out,omitempty"`
+
 	// Rows The other rows, without empty ones.
 	Rows []SpreadsheetRow `json:"rows"`
+
+	// Sheets The sheets of a workbook.
+	Sheets *[]string `json:"sheets,omitempty"`
 }
 
 // SpreadsheetFile defines model for SpreadsheetFile.
@@ -3914,21 +3925,35 @@ type SpreadsheetFile struct {
 	// Content CSV as spreadsheet programs save it, or an .xlsx workbook.
 	Content []byte `json:"content"`
 
+	// Encoding Of a text file without a byte order mark; UTF-8 if absent. A problem with the name encoding asks for it.
+	//
+	// Examples: windows-1252
+	Encoding *string `json:"encoding,omitempty"`
+
+	// Lenient Instead of refusing the file, return rows with too few or too many cells as they are, and only the sheets if several hold a table.
+	Lenient *bool `json:"lenient,omitempty"`
+
 	// Name For messages; the format is detected from the content.
 	//
 	// Examples: pumps.xlsx
 	Name *string `json:"name,omitempty"`
+
+	// Sheet Of a workbook; if absent, the one that holds a table.
+	Sheet *string `json:"sheet,omitempty"`
 }
 
 // SpreadsheetRow defines model for SpreadsheetRow.
 type SpreadsheetRow struct {
-	// Cells One for each column.
+	// Cells One for each column, unless it is a misfit.
 	Cells []string `json:"cells"`
 
 	// Line Line of a CSV file or row of a workbook, from 1.
 	//
 	// Examples: 2
 	Line int32 `json:"line"`
+
+	// Misfit It has too few or too many cells. Only a lenient request returns such rows.
+	Misfit *bool `json:"misfit,omitempty"`
 }
 
 // StatusProblem defines model for StatusProblem.

@@ -3917,20 +3917,39 @@ export interface components {
         Spreadsheet: {
             /** @description The header row. */
             columns: string[];
+            /**
+             * Format: int32
+             * @description The line of the header row.
+             * @example 1
+             */
+            header_line?: number;
+            /** @description The lines that are not part of the table, such as titles and footers, each with its first cell. */
+            left_out?: components["schemas"]["SpreadsheetRow"][];
             /** @description The other rows, without empty ones. */
             rows: components["schemas"]["SpreadsheetRow"][];
+            /** @description The sheets of a workbook. */
+            sheets?: string[];
         };
         SpreadsheetFile: {
             /** @description CSV as spreadsheet programs save it, or an .xlsx workbook. */
             content: string;
             /**
+             * @description Of a text file without a byte order mark; UTF-8 if absent. A problem with the name encoding asks for it.
+             * @example windows-1252
+             */
+            encoding?: string;
+            /** @description Instead of refusing the file, return rows with too few or too many cells as they are, and only the sheets if several hold a table. */
+            lenient?: boolean;
+            /**
              * @description For messages; the format is detected from the content.
              * @example pumps.xlsx
              */
             name?: string;
+            /** @description Of a workbook; if absent, the one that holds a table. */
+            sheet?: string;
         };
         SpreadsheetRow: {
-            /** @description One for each column. */
+            /** @description One for each column, unless it is a misfit. */
             cells: string[];
             /**
              * Format: int32
@@ -3938,6 +3957,8 @@ export interface components {
              * @example 2
              */
             line: number;
+            /** @description It has too few or too many cells. Only a lenient request returns such rows. */
+            misfit?: boolean;
         };
         StatusProblem: {
             /** @description Why. */

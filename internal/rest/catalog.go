@@ -95,23 +95,30 @@ type kindsAnswer struct{ Body ContextKinds }
 
 // SpreadsheetFile is a file to be read.
 type SpreadsheetFile struct {
-	_       struct{} `additionalProperties:"false"`
-	Name    string   `json:"name,omitempty" maxLength:"255" example:"pumps.xlsx" doc:"For messages; the format is detected from the content."`
-	Content []byte   `json:"content" doc:"CSV as spreadsheet programs save it, or an .xlsx workbook."`
+	_        struct{} `additionalProperties:"false"`
+	Name     string   `json:"name,omitempty" maxLength:"255" example:"pumps.xlsx" doc:"For messages; the format is detected from the content."`
+	Content  []byte   `json:"content" doc:"CSV as spreadsheet programs save it, or an .xlsx workbook."`
+	Encoding string   `json:"encoding,omitempty" maxLength:"64" example:"windows-1252" doc:"Of a text file without a byte order mark; UTF-8 if absent. A problem with the name encoding asks for it."`
+	Sheet    string   `json:"sheet,omitempty" maxLength:"255" doc:"Of a workbook; if absent, the one that holds a table."`
+	Lenient  bool     `json:"lenient,omitempty" doc:"Instead of refusing the file, return rows with too few or too many cells as they are, and only the sheets if several hold a table."`
 }
 
 type spreadsheetRequest struct{ Body SpreadsheetFile }
 
 // Spreadsheet is a table of text.
 type Spreadsheet struct {
-	Columns []string         `json:"columns" nullable:"false" doc:"The header row."`
-	Rows    []SpreadsheetRow `json:"rows" nullable:"false" doc:"The other rows, without empty ones."`
+	Columns    []string         `json:"columns" nullable:"false" doc:"The header row."`
+	Rows       []SpreadsheetRow `json:"rows" nullable:"false" doc:"The other rows, without empty ones."`
+	HeaderLine int32            `json:"header_line,omitempty" example:"1" doc:"The line of the header row."`
+	LeftOut    []SpreadsheetRow `json:"left_out,omitempty" nullable:"false" doc:"The lines that are not part of the table, such as titles and footers, each with its first cell."`
+	Sheets     []string         `json:"sheets,omitempty" nullable:"false" doc:"The sheets of a workbook."`
 }
 
 // SpreadsheetRow is one row of a spreadsheet.
 type SpreadsheetRow struct {
-	Line  int32    `json:"line" example:"2" doc:"Line of a CSV file or row of a workbook, from 1."`
-	Cells []string `json:"cells" nullable:"false" doc:"One for each column."`
+	Line   int32    `json:"line" example:"2" doc:"Line of a CSV file or row of a workbook, from 1."`
+	Cells  []string `json:"cells" nullable:"false" doc:"One for each column, unless it is a misfit."`
+	Misfit bool     `json:"misfit,omitempty" doc:"It has too few or too many cells. Only a lenient request returns such rows."`
 }
 
 type spreadsheetAnswer struct{ Body Spreadsheet }
@@ -157,13 +164,22 @@ func (h *Handler) find(ctx context.Context, in *findQuery) (*matchesAnswer, erro
 }
 
 func (h *Handler) spreadsheet(ctx context.Context, in *spreadsheetRequest) (*spreadsheetAnswer, error) {
-	read, err := h.cfg.Catalog.ReadSpreadsheet(ctx, &apiv1.ReadSpreadsheetRequest{Name: in.Body.Name, Content: in.Body.Content})
+	read, err := h.cfg.Catalog.ReadSpreadsheet(ctx, &apiv1.ReadSpreadsheetRequest{
+		Name: in.Body.Name, Content: in.Body.Content, Encoding: in.Body.Encoding, Sheet: in.Body.Sheet, Lenient: in.Body.Lenient,
+	})
 	if err != nil {
 		return nil, err
 	}
-	out := Spreadsheet{Columns: read.GetColumns(), Rows: []SpreadsheetRow{}}
-	for _, row := range read.GetRows() {
-		out.Rows = append(out.Rows, SpreadsheetRow{Line: row.GetLine(), Cells: row.GetCells()})
+	return &spreadsheetAnswer{Spreadsheet{
+		Columns: append([]string{}, read.GetColumns()...), Rows: spreadsheetRowsOf(read.GetRows()),
+		HeaderLine: read.GetHeaderLine(), LeftOut: spreadsheetRowsOf(read.GetLeftOut()), Sheets: read.GetSheets(),
+	}}, nil
+}
+
+func spreadsheetRowsOf(rows []*apiv1.SpreadsheetRow) []SpreadsheetRow {
+	out := make([]SpreadsheetRow, len(rows))
+	for i, row := range rows {
+		out[i] = SpreadsheetRow{Line: row.GetLine(), Cells: row.GetCells(), Misfit: row.GetMisfit()}
 	}
-	return &spreadsheetAnswer{out}, nil
+	return out
 }

@@ -4303,10 +4303,26 @@ components:
           items:
             type: string
           type: array
+        header_line:
+          description: The line of the header row.
+          examples:
+            - 1
+          format: int32
+          type: integer
+        left_out:
+          description: The lines that are not part of the table, such as titles and footers, each with its first cell.
+          items:
+            $ref: "#/components/schemas/SpreadsheetRow"
+          type: array
         rows:
           description: The other rows, without empty ones.
           items:
             $ref: "#/components/schemas/SpreadsheetRow"
+          type: array
+        sheets:
+          description: The sheets of a workbook.
+          items:
+            type: string
           type: array
       required:
         - columns
@@ -4319,10 +4335,23 @@ components:
           contentEncoding: base64
           description: CSV as spreadsheet programs save it, or an .xlsx workbook.
           type: string
+        encoding:
+          description: Of a text file without a byte order mark; UTF-8 if absent. A problem with the name encoding asks for it.
+          examples:
+            - windows-1252
+          maxLength: 64
+          type: string
+        lenient:
+          description: Instead of refusing the file, return rows with too few or too many cells as they are, and only the sheets if several hold a table.
+          type: boolean
         name:
           description: For messages; the format is detected from the content.
           examples:
             - pumps.xlsx
+          maxLength: 255
+          type: string
+        sheet:
+          description: Of a workbook; if absent, the one that holds a table.
           maxLength: 255
           type: string
       required:
@@ -4331,7 +4360,7 @@ components:
     SpreadsheetRow:
       properties:
         cells:
-          description: One for each column.
+          description: One for each column, unless it is a misfit.
           items:
             type: string
           type: array
@@ -4341,6 +4370,9 @@ components:
             - 2
           format: int32
           type: integer
+        misfit:
+          description: It has too few or too many cells. Only a lenient request returns such rows.
+          type: boolean
       required:
         - line
         - cells

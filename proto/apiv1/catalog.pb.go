@@ -1033,9 +1033,14 @@ func (x *MoveReference) GetDetail() string {
 }
 
 type ReadSpreadsheetRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"` // of the file, for messages
-	Content       []byte                 `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Name     string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"` // of the file, for messages
+	Content  []byte                 `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
+	Encoding string                 `protobuf:"bytes,3,opt,name=encoding,proto3" json:"encoding,omitempty"` // of a text file without a byte order mark; empty for UTF-8
+	Sheet    string                 `protobuf:"bytes,4,opt,name=sheet,proto3" json:"sheet,omitempty"`       // of a workbook; empty for the one that holds a table
+	// Returns what a user can decide instead of refusing the file: rows with too few or too many
+	// cells as they are, and only the sheets if several hold a table.
+	Lenient       bool `protobuf:"varint,5,opt,name=lenient,proto3" json:"lenient,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1084,10 +1089,34 @@ func (x *ReadSpreadsheetRequest) GetContent() []byte {
 	return nil
 }
 
+func (x *ReadSpreadsheetRequest) GetEncoding() string {
+	if x != nil {
+		return x.Encoding
+	}
+	return ""
+}
+
+func (x *ReadSpreadsheetRequest) GetSheet() string {
+	if x != nil {
+		return x.Sheet
+	}
+	return ""
+}
+
+func (x *ReadSpreadsheetRequest) GetLenient() bool {
+	if x != nil {
+		return x.Lenient
+	}
+	return false
+}
+
 type ReadSpreadsheetResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Columns       []string               `protobuf:"bytes,1,rep,name=columns,proto3" json:"columns,omitempty"`
 	Rows          []*SpreadsheetRow      `protobuf:"bytes,2,rep,name=rows,proto3" json:"rows,omitempty"`
+	HeaderLine    int32                  `protobuf:"varint,3,opt,name=header_line,json=headerLine,proto3" json:"header_line,omitempty"`
+	LeftOut       []*SpreadsheetRow      `protobuf:"bytes,4,rep,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"` // the lines that are not part of the table, each with its first cell
+	Sheets        []string               `protobuf:"bytes,5,rep,name=sheets,proto3" json:"sheets,omitempty"`                  // of a workbook
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1136,10 +1165,32 @@ func (x *ReadSpreadsheetResponse) GetRows() []*SpreadsheetRow {
 	return nil
 }
 
+func (x *ReadSpreadsheetResponse) GetHeaderLine() int32 {
+	if x != nil {
+		return x.HeaderLine
+	}
+	return 0
+}
+
+func (x *ReadSpreadsheetResponse) GetLeftOut() []*SpreadsheetRow {
+	if x != nil {
+		return x.LeftOut
+	}
+	return nil
+}
+
+func (x *ReadSpreadsheetResponse) GetSheets() []string {
+	if x != nil {
+		return x.Sheets
+	}
+	return nil
+}
+
 type SpreadsheetRow struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Line          int32                  `protobuf:"varint,1,opt,name=line,proto3" json:"line,omitempty"`  // line of a CSV file or row of a workbook, from 1
-	Cells         []string               `protobuf:"bytes,2,rep,name=cells,proto3" json:"cells,omitempty"` // one for each column
+	Line          int32                  `protobuf:"varint,1,opt,name=line,proto3" json:"line,omitempty"`     // line of a CSV file or row of a workbook, from 1
+	Cells         []string               `protobuf:"bytes,2,rep,name=cells,proto3" json:"cells,omitempty"`    // one for each column, unless it is a misfit
+	Misfit        bool                   `protobuf:"varint,3,opt,name=misfit,proto3" json:"misfit,omitempty"` // it has too few or too many cells; only if the request is lenient
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1186,6 +1237,13 @@ func (x *SpreadsheetRow) GetCells() []string {
 		return x.Cells
 	}
 	return nil
+}
+
+func (x *SpreadsheetRow) GetMisfit() bool {
+	if x != nil {
+		return x.Misfit
+	}
+	return false
 }
 
 type ChangePasswordRequest struct {
@@ -1382,16 +1440,24 @@ const file_banyan_api_v1_catalog_proto_rawDesc = "" +
 	"\aoutcome\x18\x04 \x01(\tR\aoutcome\x12\x16\n" +
 	"\x06before\x18\x05 \x01(\tR\x06before\x12\x14\n" +
 	"\x05after\x18\x06 \x01(\tR\x05after\x12\x16\n" +
-	"\x06detail\x18\a \x01(\tR\x06detail\"F\n" +
+	"\x06detail\x18\a \x01(\tR\x06detail\"\x92\x01\n" +
 	"\x16ReadSpreadsheetRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
-	"\acontent\x18\x02 \x01(\fR\acontent\"f\n" +
+	"\acontent\x18\x02 \x01(\fR\acontent\x12\x1a\n" +
+	"\bencoding\x18\x03 \x01(\tR\bencoding\x12\x14\n" +
+	"\x05sheet\x18\x04 \x01(\tR\x05sheet\x12\x18\n" +
+	"\alenient\x18\x05 \x01(\bR\alenient\"\xd9\x01\n" +
 	"\x17ReadSpreadsheetResponse\x12\x18\n" +
 	"\acolumns\x18\x01 \x03(\tR\acolumns\x121\n" +
-	"\x04rows\x18\x02 \x03(\v2\x1d.banyan.api.v1.SpreadsheetRowR\x04rows\":\n" +
+	"\x04rows\x18\x02 \x03(\v2\x1d.banyan.api.v1.SpreadsheetRowR\x04rows\x12\x1f\n" +
+	"\vheader_line\x18\x03 \x01(\x05R\n" +
+	"headerLine\x128\n" +
+	"\bleft_out\x18\x04 \x03(\v2\x1d.banyan.api.v1.SpreadsheetRowR\aleftOut\x12\x16\n" +
+	"\x06sheets\x18\x05 \x03(\tR\x06sheets\"R\n" +
 	"\x0eSpreadsheetRow\x12\x12\n" +
 	"\x04line\x18\x01 \x01(\x05R\x04line\x12\x14\n" +
-	"\x05cells\x18\x02 \x03(\tR\x05cells\"M\n" +
+	"\x05cells\x18\x02 \x03(\tR\x05cells\x12\x16\n" +
+	"\x06misfit\x18\x03 \x01(\bR\x06misfit\"M\n" +
 	"\x15ChangePasswordRequest\x12\x18\n" +
 	"\acurrent\x18\x01 \x01(\tR\acurrent\x12\x1a\n" +
 	"\bpassword\x18\x02 \x01(\tR\bpassword\".\n" +
@@ -1449,23 +1515,24 @@ var file_banyan_api_v1_catalog_proto_depIdxs = []int32{
 	11, // 5: banyan.api.v1.MoveResponse.references:type_name -> banyan.api.v1.MoveReference
 	11, // 6: banyan.api.v1.PreviewMoveResponse.references:type_name -> banyan.api.v1.MoveReference
 	14, // 7: banyan.api.v1.ReadSpreadsheetResponse.rows:type_name -> banyan.api.v1.SpreadsheetRow
-	0,  // 8: banyan.api.v1.CatalogService.Find:input_type -> banyan.api.v1.FindRequest
-	2,  // 9: banyan.api.v1.CatalogService.Kinds:input_type -> banyan.api.v1.KindsRequest
-	7,  // 10: banyan.api.v1.CatalogService.Move:input_type -> banyan.api.v1.MoveRequest
-	9,  // 11: banyan.api.v1.CatalogService.PreviewMove:input_type -> banyan.api.v1.PreviewMoveRequest
-	12, // 12: banyan.api.v1.CatalogService.ReadSpreadsheet:input_type -> banyan.api.v1.ReadSpreadsheetRequest
-	15, // 13: banyan.api.v1.AccountService.ChangePassword:input_type -> banyan.api.v1.ChangePasswordRequest
-	1,  // 14: banyan.api.v1.CatalogService.Find:output_type -> banyan.api.v1.FindResponse
-	3,  // 15: banyan.api.v1.CatalogService.Kinds:output_type -> banyan.api.v1.KindsResponse
-	8,  // 16: banyan.api.v1.CatalogService.Move:output_type -> banyan.api.v1.MoveResponse
-	10, // 17: banyan.api.v1.CatalogService.PreviewMove:output_type -> banyan.api.v1.PreviewMoveResponse
-	13, // 18: banyan.api.v1.CatalogService.ReadSpreadsheet:output_type -> banyan.api.v1.ReadSpreadsheetResponse
-	16, // 19: banyan.api.v1.AccountService.ChangePassword:output_type -> banyan.api.v1.ChangePasswordResponse
-	14, // [14:20] is the sub-list for method output_type
-	8,  // [8:14] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	14, // 8: banyan.api.v1.ReadSpreadsheetResponse.left_out:type_name -> banyan.api.v1.SpreadsheetRow
+	0,  // 9: banyan.api.v1.CatalogService.Find:input_type -> banyan.api.v1.FindRequest
+	2,  // 10: banyan.api.v1.CatalogService.Kinds:input_type -> banyan.api.v1.KindsRequest
+	7,  // 11: banyan.api.v1.CatalogService.Move:input_type -> banyan.api.v1.MoveRequest
+	9,  // 12: banyan.api.v1.CatalogService.PreviewMove:input_type -> banyan.api.v1.PreviewMoveRequest
+	12, // 13: banyan.api.v1.CatalogService.ReadSpreadsheet:input_type -> banyan.api.v1.ReadSpreadsheetRequest
+	15, // 14: banyan.api.v1.AccountService.ChangePassword:input_type -> banyan.api.v1.ChangePasswordRequest
+	1,  // 15: banyan.api.v1.CatalogService.Find:output_type -> banyan.api.v1.FindResponse
+	3,  // 16: banyan.api.v1.CatalogService.Kinds:output_type -> banyan.api.v1.KindsResponse
+	8,  // 17: banyan.api.v1.CatalogService.Move:output_type -> banyan.api.v1.MoveResponse
+	10, // 18: banyan.api.v1.CatalogService.PreviewMove:output_type -> banyan.api.v1.PreviewMoveResponse
+	13, // 19: banyan.api.v1.CatalogService.ReadSpreadsheet:output_type -> banyan.api.v1.ReadSpreadsheetResponse
+	16, // 20: banyan.api.v1.AccountService.ChangePassword:output_type -> banyan.api.v1.ChangePasswordResponse
+	15, // [15:21] is the sub-list for method output_type
+	9,  // [9:15] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_banyan_api_v1_catalog_proto_init() }
