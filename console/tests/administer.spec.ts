@@ -22,7 +22,7 @@ test('add a probe and watch it arrive', { tag: '@gate' }, async ({ net, visit })
   expect(await net.at('bremen', 'ls', '/devices')).toContain('Gateway');
 });
 
-test('import devices two tiers down: all rows or none', async ({ net, visit }) => {
+test('import devices two tiers down, after their owner has checked them', async ({ net, visit }) => {
   const page = await visit(`devices?site=${BERLIN}`);
   const upload = (points: string) => {
     const buffer = Buffer.from(`\uFEFFName;Type;Points\r\nPumpe Süd;simulator;3\r\nfan-2;simulator;${points}\r\n`);
@@ -30,8 +30,7 @@ test('import devices two tiers down: all rows or none', async ({ net, visit }) =
   };
   await button(page, 'Import').click();
   await upload('many');
-  await submit(page, 'Import 2 devices');
-  await expect(page.getByRole('alert')).toContainText('Row 3');
+  await expect(page.getByRole('table', { name: 'Problems' })).toContainText(/3.*many/);
   expect(await net.at('berlin', 'ls', '/devices')).not.toContain('pumpe-sud');
 
   await upload('4');

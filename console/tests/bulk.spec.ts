@@ -65,7 +65,7 @@ test('importing a list again updates it, after a preview', async ({ net, visit }
   await expect(dialog.getByRole('status')).toContainText('0 new, 0 to update, 2 unchanged');
   await expect(dialog.getByRole('button', { name: 'Import', exact: true })).toBeDisabled();
   await upload('again-1,plant,One,,');
-  await expect(dialog.getByRole('alert')).toContainText(/Row 2: .* is of the kind simulator/);
+  await expect(dialog.getByRole('table', { name: 'Problems' })).toContainText(/2.* is of the kind simulator/);
 
   await upload('again-1,simulator,One,3,1h', 'again-2,simulator,Second,5,', 'again-3,simulator,Three,3,1h');
   await expect(dialog.getByRole('table', { name: 'Updates' })).toContainText('Label: Two → Second, Points: 3 → 5');

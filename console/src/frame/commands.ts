@@ -22,7 +22,7 @@ export interface Command {
 }
 
 const scanForDevices = () => loadDialog(import('../views/devices/ScanDialog.svelte'), { site: '/' });
-const importDevices = () => loadDialog(import('../views/devices/ImportDialog.svelte'), { site: '/' });
+const importDevices = () => loadDialog(import('../views/devices/import/ImportDialog.svelte'), { site: '/' });
 const addProbe = () => loadDialog(import('../views/network/ProbeWizard.svelte'), {});
 const changePassword = () => loadDialog(import('../views/admin/PasswordDialog.svelte'), {});
 

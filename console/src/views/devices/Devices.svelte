@@ -23,7 +23,7 @@
   import DeviceList, { columnsOf } from './DeviceList.svelte';
   import { atSite, hasTags, isConfigured, loadDevices, sheet, STATUSES, tagsOf } from './devices';
   import { foldersOf, inFolder, type Move } from './folders';
-  import ImportDialog from './ImportDialog.svelte';
+  import ImportDialog from './import/ImportDialog.svelte';
   import MoveDialog from './MoveDialog.svelte';
   import RemoveDialog from './RemoveDialog.svelte';
   import ScanDialog from './ScanDialog.svelte';

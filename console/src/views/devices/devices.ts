@@ -87,7 +87,5 @@ export function sheet(devices: Child[], siteOf: (device: Child) => string): stri
     Path: (d) => d.path,
     'Software version': (d) => d.device?.software_version,
   };
-  // Some spreadsheets start a new cell after a semicolon or a line break, even within quotes.
-  const safe = (text = '') => text.replace(/([;\n])(?=\s*[=+@-])/g, "$1'");
-  return [Object.keys(columns), ...devices.map((d) => Object.values(columns).map((cell) => safe(cell(d))))];
+  return [Object.keys(columns), ...devices.map((d) => Object.values(columns).map((cell) => cell(d) ?? ''))];
 }

@@ -47,6 +47,8 @@ export class Places {
   /** The labels of the folders that do not exist yet, by path. */
   readonly added = new Map<string, string>();
   readonly #entries = new Map<string, Entry[]>();
+  readonly #byName = new Map<string, Map<string, Entry[]>>();
+  readonly #folders = new Map<string, string>();
   readonly #list: (folder: string) => Promise<Entry[]>;
 
   constructor(list: (folder: string) => Promise<Entry[]>) {
@@ -56,30 +58,45 @@ export class Places {
   async #in(folder: string): Promise<Entry[]> {
     const entries = this.#entries.get(folder) ?? (this.added.has(folder) ? [] : await this.#list(folder));
     this.#entries.set(folder, entries);
+    if (!this.#byName.has(folder))
+      this.#byName.set(
+        folder,
+        Map.groupBy(entries, ({ path }) => base(path)),
+      );
     return entries;
   }
 
+  #add(folder: string, entry: Entry) {
+    this.#entries.get(folder)?.push(entry);
+    this.#byName.get(folder)?.set(base(entry.path), [entry]);
+  }
+
   async folder(root: string, texts: string[]): Promise<string> {
+    const key = [root, ...texts].join('/');
+    const known = this.#folders.get(key);
+    if (known) return known;
+
     let parent = root;
     for (const text of texts) {
       const entries = await this.#in(parent);
       const { path, label } = folderFor(parent, text, entries);
       if (label) {
-        entries.push({ path, label });
+        this.#add(parent, { path, label });
         this.added.set(path, label);
       }
       parent = path;
     }
+    this.#folders.set(key, parent);
     return parent;
   }
 
   /** The name of a device. */
   async name(folder: string, text: string): Promise<string> {
     if (!losesLetters(text)) return nameFor(text, []);
-    const entries = await this.#in(folder);
-    const name = nameFor(text, entries);
-    const path = join(folder, name);
-    if (!entries.some((entry) => entry.path === path)) entries.push({ path, label: text, kind: 'device' });
+    await this.#in(folder);
+    const named = (name: string) => this.#byName.get(folder)?.get(name) ?? [];
+    const name = nameFor(text, [plainName(text), codedName(text)].flatMap(named));
+    if (!named(name).length) this.#add(folder, { path: join(folder, name), label: text, kind: 'device' });
     return name;
   }
 }

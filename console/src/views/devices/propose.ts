@@ -2,6 +2,7 @@
 import { asProblem, Problem } from '../../api/http';
 import { byName, call, records } from '../../api/tree';
 import { join } from '../../format/paths';
+import { TITLES } from '../../forms/knownKinds';
 import { hintsOf } from '../../forms/trial';
 
 type Column = 'kind' | 'address' | 'profile' | 'checks' | 'name' | 'label' | 'description' | 'problem' | 'device';
@@ -13,16 +14,6 @@ export interface Findings {
   found: Proposal[];
   tried: Record<string, string>[];
 }
-
-const TITLES = new Map([
-  ['node-exporter', 'Linux host with node_exporter'],
-  ['windows-exporter', 'Windows host with windows_exporter'],
-  ['prometheus', 'Prometheus metrics'],
-  ['snmp', 'SNMP device'],
-  ['http', 'Website'],
-  ['tcp', 'Open TCP port'],
-  ['ping', 'Host that answers pings'],
-]);
 
 export const titleOf = ({ kind, profile }: Proposal) => TITLES.get(profile) ?? TITLES.get(kind) ?? kind;
 

@@ -1,6 +1,7 @@
 // What the columns of a list of devices probably mean, by their headers.
-import { slug } from '../../format/paths';
-import { ADDRESS_SETTINGS } from './devices';
+import { slug } from '../../../format/paths';
+import { caption } from '../../../format/words';
+import { ADDRESS_SETTINGS } from '../devices';
 
 /** What a column can fill besides a setting. The @ keeps these apart from names of settings. */
 export const OWN = {
@@ -31,7 +32,7 @@ const EXPORTED = new Map([
 ]);
 const REPORTED = ['status', 'stale_since', 'site', 'model', 'serial_number', 'description', 'values', 'key_values'];
 
-/** The target of each column. Empty means that it is left out. */
+/** The target of each column. Empty means that it is left out, as is a later column with the same target. */
 export function guess(headers: string[], settings: string[], needsKind: boolean): string[] {
   const names = headers.map((header) => slug(header).replaceAll('-', '_'));
   const exported = ['path', 'site', 'kind'].every((name) => names.includes(name));
@@ -48,8 +49,14 @@ export function guess(headers: string[], settings: string[], needsKind: boolean)
     const offered = Object.hasOwn(OWN, target) || settings.includes(target);
     if (column !== undefined && offered && !targets.includes(target)) targets[column] = target;
   }
-  return targets;
+  return targets.map((target, i) => (targets.indexOf(target) === i ? target : ''));
 }
+
+/** Gives a column a target, and takes that target from any other column. */
+export const assign = (targets: string[], column: number, target: string) =>
+  targets.map((other, i) => (i === column ? target : other === target ? '' : other));
+
+export const targetTitle = (target: string) => OWN[target as keyof typeof OWN] ?? caption(target);
 
 export const isURL = (cell = '') => /^\s*https?:\/\//i.test(cell);
 
