@@ -19,18 +19,21 @@ type Reserver interface {
 
 // yieldToPoints resolves name conflicts in a shape in favour of the profile's points. A conflicting
 // setting is removed, and so stays at its default. A conflicting variable of the driver gets an
-// underscore appended.
+// underscore appended. Of a driver that is no Reserver, only the setting encoding yields.
 func (k kind) yieldToPoints(shape *model.Schema, settings Settings) (*model.Schema, error) {
-	reserver, yields := k.driver.(Reserver)
+	reserver, isReserver := k.driver.(Reserver)
+	yields := func(name string) bool {
+		return name == EncodingSetting.Name || isReserver && !slices.Contains(reserver.Reserved(), name)
+	}
 	own := len(k.driver.Schema().Variables)
-	if !yields || len(shape.Variables) <= own {
+	if len(shape.Variables) <= own {
 		return shape, nil
 	}
-	reserved, out := reserver.Reserved(), shape
+	out := shape
 	for _, point := range shape.Variables[own:] {
 		setting := out.SettingIndex(point.Name)
 		variable := out.VariableIndex(point.Name)
-		if setting < 0 && variable >= own || slices.Contains(reserved, point.Name) {
+		if setting < 0 && variable >= own || !yields(point.Name) {
 			continue
 		}
 		out = new(*out)

@@ -262,7 +262,8 @@ func (n *Node) compose(context.Context) error {
 	})
 	var err error
 	n.devices, err = devicehub.New(devicehub.Config{
-		Env: env, Router: n.router, Drivers: n.cfg.Drivers, Profiles: n.profiles, Events: n.logs.All[model.LogEvent], History: n.history,
+		Senders: n.auth.Senders,
+		Env:     env, Router: n.router, Drivers: n.cfg.Drivers, Profiles: n.profiles, Events: n.logs.All[model.LogEvent], History: n.history,
 		Values: n.checkpoint, Alerts: n.logs.All[model.LogAlert], ProfilesIn: storedprofiles.In(n.profiles), DriversWith: n.driversWith,
 		ReadHistory: n.history.Archive().Read,
 	})

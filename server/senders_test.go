@@ -212,3 +212,33 @@ func TestRefusedTrapsOfAMonitoredAgentRaiseAnAlert(t *testing.T) {
 		t.Errorf("an unknown client is tracked: %v", all)
 	}
 }
+
+func TestUndecodableTextRaisesAnAlertUntilItsEncodingIsSet(t *testing.T) {
+	t.Parallel()
+	n := startSignInNode(t, nil)
+	address := porttest.ReserveUDP(t)
+	n.ok(n.token, "create /devices/logs syslog", "udp="+address, "poll_interval=100ms")
+	n.until("/devices/logs:received", "0")
+	sender, err := net.Dial("udp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer sender.Close()
+
+	logs, _ := n.Tree().Lookup(model.MustPath("/devices/logs"))
+	for i := range 3 {
+		if h := n.auth.Senders.All()[logs.ID]; i == 1 && h.Worst(n.now(), false) != nil {
+			t.Fatal("the messages of one moment are a problem")
+		}
+		n.ahead.Add(int64(time.Minute))
+		since := n.now()
+		n.eventually(func() string { return "the message is not noted" }, func() bool {
+			_, _ = sender.Write([]byte("<13>1 - plc7 app - - - St\xf6rung")) // the first may come before the port is open
+			return n.auth.Senders.All()[logs.ID].Last.After(since)
+		})
+	}
+	n.awaitSenderAlerts(`warning /devices/logs: logs: text from "plc7" cannot be decoded; check the setting encoding`)
+
+	n.ok(n.token, "set /devices/logs:sender_encodings", "plc7=windows-1252")
+	n.awaitSenderAlerts()
+}

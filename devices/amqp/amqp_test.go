@@ -16,6 +16,7 @@ import (
 	"banyan/devices/devicetest"
 	"banyan/internal/testing/needs"
 	"banyan/internal/testing/porttest"
+	"banyan/internal/text/charset"
 	"banyan/model"
 
 	amqp091 "github.com/rabbitmq/amqp091-go"
@@ -213,7 +214,7 @@ func TestHeavyBrokenPeer(t *testing.T) {
 
 func TestEventOfJSON(t *testing.T) {
 	body := `{"msg":"door open","level":"WARN","time":"2026-03-04T05:06:07Z","source":"gate","door":{"id":4}}`
-	e := eventOf(&amqp091.Delivery{RoutingKey: "k", Body: []byte(body)})
+	e, _ := eventOf(&amqp091.Delivery{RoutingKey: "k", Body: []byte(body)}, charset.UTF8)
 	got := fmt.Sprintf("%s|%s|%s|%d|%v", e.Message, e.Severity, e.Source, e.Time.Std().Unix(), e.Fields)
 	if want := "door open|warning|gate|1772600767|[{amqp.routing_key k} {door.id 4}]"; got != want || string(e.Raw) != body {
 		t.Errorf("got %s, want %s", got, want)
@@ -226,7 +227,7 @@ func FuzzEvent(f *testing.F) {
 		f.Add([]byte(body))
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
-		e := eventOf(&amqp091.Delivery{RoutingKey: "k\xff", Body: body})
+		e, _ := eventOf(&amqp091.Delivery{RoutingKey: "k\xff", Body: body}, charset.UTF8)
 		if err := e.Validate(); err != nil || e.Name == eventMessage && e.Message != string(body) && string(e.Raw) != string(body) {
 			t.Errorf("%.80q: %v", body, err)
 		}

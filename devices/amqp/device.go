@@ -151,7 +151,10 @@ func gather(first amqp091.Delivery, more <-chan amqp091.Delivery) []amqp091.Deli
 func (d *device) storeEvents(ctx context.Context, publish devices.Publisher, batch []amqp091.Delivery) error {
 	events := make([]model.Event, len(batch))
 	for i := range batch {
-		events[i] = eventOf(&batch[i])
+		var undecodable bool
+		if events[i], undecodable = eventOf(&batch[i], d.view.Encoding); undecodable {
+			devices.ReportUndecodable(publish, events[i].Source)
+		}
 	}
 	if err := publish.Record(ctx, events, nil); err != nil {
 		return model.Errorf(model.KindExhausted, "events cannot be stored, and stay in the queue: %v", err)
@@ -216,7 +219,7 @@ func (d *device) publishMessage(publish devices.Publisher, m *amqp091.Delivery, 
 
 	at := timeOf(m.Timestamp)
 	return d.view.Take(publish, mapping.Message{
-		Key: key, Payload: body, At: at, Timed: at != 0, Stale: at == 0 && waited, Redelivered: m.Redelivered, Delivery: delivery,
+		Key: key, Payload: body, Declared: declaredEncoding(m), At: at, Timed: at != 0, Stale: at == 0 && waited, Redelivered: m.Redelivered, Delivery: delivery,
 	})
 }
 

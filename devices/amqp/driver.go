@@ -39,6 +39,7 @@ var schema = &model.Schema{
 		{Setting: "store_as", Basic: true, Choices: []string{"events", "values"}},
 		{Setting: "profile", Basic: true, Syntax: model.SyntaxProfile, When: "store_as=values"},
 		mapping.FormatControl,
+		devices.EncodingControl,
 	},
 	Settings: slices.Concat([]model.Setting{
 		model.TextOption("url", model.DirectsSecrets, "The broker: amqp://HOST:PORT/VHOST, or amqps:// for TLS."),
@@ -50,6 +51,7 @@ var schema = &model.Schema{
 		model.Option("routing_keys", model.Plain, model.String("#"), "Comma-separated binding keys for exchange."),
 		model.Option(devices.SettingProfile, model.Plain, model.String(""), "For values: the device profile. Without one, each routing key becomes a context."),
 		mapping.FormatSetting,
+		devices.EncodingSetting,
 		model.Option("stale_after", model.Plain, model.Duration(5*time.Minute), "For values: how long a value stays good without a new message. 0s goes by its learned rhythm."),
 		model.Option(devices.SettingCA, model.DirectsSecrets, model.String(""), "Trusted CA certificates for the broker, as PEM text. Empty uses the system's CAs."),
 	}, devices.ClientTLSSettings()),

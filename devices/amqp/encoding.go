@@ -5,8 +5,10 @@ import (
 	"compress/gzip"
 	"compress/zlib"
 	"io"
+	"mime"
 	"strings"
 
+	"banyan/internal/text/charset"
 	"banyan/model"
 
 	amqp091 "github.com/rabbitmq/amqp091-go"
@@ -35,4 +37,14 @@ func decompressed(m *amqp091.Delivery, limit int) (body []byte, err error) {
 		return nil, model.Errorf(model.KindInvalid, "the decompressed body is larger than %d bytes", limit)
 	}
 	return body, nil
+}
+
+// declaredEncoding returns the character set that a message's content type names, or else UTF-8.
+func declaredEncoding(m *amqp091.Delivery) charset.Encoding {
+	if !strings.Contains(m.ContentType, ";") {
+		return charset.UTF8
+	}
+	_, parameters, _ := mime.ParseMediaType(m.ContentType)
+	e, _ := charset.Named(parameters["charset"]) // an unknown name declares nothing
+	return e
 }

@@ -11,6 +11,7 @@ import (
 
 	"banyan/devices/devicetest"
 	"banyan/devices/internal/mapping"
+	"banyan/internal/text/charset"
 
 	amqp091 "github.com/rabbitmq/amqp091-go"
 )
@@ -40,7 +41,8 @@ func TestCompressedBodies(t *testing.T) {
 			must(t, d.publishMessage(r, &amqp091.Delivery{Body: []byte("shut")}, false, nil))
 
 			m := &amqp091.Delivery{ContentEncoding: c.encoding, Body: c.body}
-			err, e := d.publishMessage(r, m, false, nil), eventOf(m)
+			err := d.publishMessage(r, m, false, nil)
+			e, _ := eventOf(m, charset.UTF8)
 			value, message := "open good", "open"
 			if !c.readable {
 				value, message = "shut bad", "not plain text"
@@ -50,5 +52,17 @@ func TestCompressedBodies(t *testing.T) {
 				t.Errorf("%q: %v, and the event %.80q", c.encoding, err, e.Message)
 			}
 		})
+	}
+}
+
+func TestCharacterEncodings(t *testing.T) {
+	for _, c := range []struct{ setting, contentType, want string }{
+		{"", "", "B\uFFFDro"}, {"latin1", "", "Büro"}, {"", "text/plain; charset=ISO-8859-1", "Büro"}, {"cp1251", "text/plain; charset=latin1", "Bьro"},
+	} {
+		encoding, _ := charset.Named(c.setting)
+		e, undecodable := eventOf(&amqp091.Delivery{ContentType: c.contentType, Body: []byte("B\xfcro")}, encoding)
+		if e.Message != c.want || string(e.Raw) != "B\xfcro" || undecodable != (c.want == "B\uFFFDro") {
+			t.Errorf("%+v: %q, raw %q, undecodable %t", c, e.Message, e.Raw, undecodable)
+		}
 	}
 }

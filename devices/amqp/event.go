@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"banyan/devices/internal/mapping"
+	"banyan/internal/text/charset"
 	"banyan/internal/text/severity"
 	"banyan/model"
 
@@ -31,9 +32,9 @@ func timeOf(t time.Time) model.Time {
 }
 
 // eventOf converts any message to a valid event. The event has the whole body, unless the body is
-// too large: then the event is eventRefused.
-func eventOf(m *amqp091.Delivery) model.Event {
-	e := model.Event{Name: eventMessage, Severity: model.SeverityInfo, Time: timeOf(m.Timestamp), Source: strings.ToValidUTF8(cmp.Or(m.AppId, m.RoutingKey), "")}
+// too large: then the event is eventRefused. undecodable means that the body is text in another encoding.
+func eventOf(m *amqp091.Delivery, encoding charset.Encoding) (e model.Event, undecodable bool) {
+	e = model.Event{Name: eventMessage, Severity: model.SeverityInfo, Time: timeOf(m.Timestamp), Source: strings.ToValidUTF8(cmp.Or(m.AppId, m.RoutingKey), "")}
 	for _, property := range [][2]string{{"amqp.exchange", m.Exchange}, {"amqp.routing_key", m.RoutingKey}, {"amqp.message_id", m.MessageId}} {
 		if property[1] != "" {
 			e.Fields = append(e.Fields, model.Argument{Name: property[0], Value: model.String(property[1])})
@@ -52,21 +53,22 @@ func eventOf(m *amqp091.Delivery) model.Event {
 		e.Severity = model.SeverityWarning
 		e.Raw = body[:16<<10]
 		e.Message = fmt.Sprintf("a message of %d bytes was rejected: at most %d are allowed", len(body), maxBody)
-		return e
+		return e, false
 	}
-	if e.Message = mapping.Text(body); e.Message != string(body) {
+	content := &mapping.Content{Payload: body, Encoding: cmp.Or(encoding, declaredEncoding(m))}
+	if e.Message = content.Text(); e.Message != string(body) {
 		e.Raw = body
 	}
-	if fields, object := mapping.Fields(&mapping.Content{Payload: body}); object {
+	if fields, object := mapping.Fields(content); object {
 		if parsed := withFields(e, fields, body); parsed.Validate() == nil {
-			return parsed
+			return parsed, content.IsUndecodable()
 		}
 	}
 	isBinary := strings.ContainsRune(e.Message, 0) && !utf8.Valid(body)
 	if isBinary || e.Validate() != nil { // the text and the bytes together may be too large
 		e.Message = fmt.Sprintf("%d bytes that are not plain text", len(body))
 	}
-	return e
+	return e, content.IsUndecodable()
 }
 
 // withFields copies the well-known members of a JSON object, such as message and severity, into the

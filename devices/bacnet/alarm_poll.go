@@ -262,7 +262,7 @@ func (d *device) nameAlarms(ctx context.Context, s *session, found map[wire.Obje
 
 	results, err := s.textReader.All(ctx, refs)
 	for i, r := range results {
-		found[refs[i].Object].name = cmp.Or(textOf(r.Value.At(0)), refs[i].Object.String())
+		found[refs[i].Object].name = cmp.Or(textOf(r.Value.At(0), d.encoding), refs[i].Object.String())
 	}
 	return err
 }

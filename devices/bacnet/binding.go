@@ -212,7 +212,7 @@ func (d *device) tryAddress(ctx context.Context, address client.Address, configu
 	}
 
 	conn := d.connTo(address)
-	s, err := handshake(ctx, conn)
+	s, err := handshake(ctx, conn, d.encoding)
 	if errors.Is(err, client.ErrWrongDevice) {
 		if other, ok := instanceAt(ctx, conn); ok {
 			err = fmt.Errorf("the device there has instance %d", other)

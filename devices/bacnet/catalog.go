@@ -152,7 +152,7 @@ func (d *device) refreshListing(ctx context.Context, out publisher, s *session) 
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if p[wire.ObjectName].Err == nil {
-		d.setNameplate(nameplateOf(p))
+		d.setNameplate(nameplateOf(p, d.encoding))
 	}
 	return d.applyListing(out, l)
 }

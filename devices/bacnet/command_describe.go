@@ -89,7 +89,7 @@ func (d *device) describeNow(ctx context.Context, out publisher, id wire.Object)
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	desc, err := describe(id, byProperty(client.Refs(id, reads[0].list...), reads[0].results))
+	desc, err := describe(id, byProperty(client.Refs(id, reads[0].list...), reads[0].results), d.encoding)
 	switch {
 	case d.session != s:
 		return errSessionEnded

@@ -102,7 +102,7 @@ func (d *device) describeAll(ctx context.Context, out publisher, s *session, obj
 // If the object cannot be described, both stay as they are, and a retry is scheduled.
 func (d *device) applyDescription(out publisher, r objectRead) error {
 	o := r.object
-	desc, err := describe(o.id, byProperty(client.Refs(o.id, r.list...), r.results))
+	desc, err := describe(o.id, byProperty(client.Refs(o.id, r.list...), r.results), d.encoding)
 	if err != nil {
 		o.failures++
 		o.describeDue = time.Now().Add(retryBackoff.Exact(o.failures))

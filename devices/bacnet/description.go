@@ -9,6 +9,7 @@ import (
 
 	"banyan/devices/bacnet/internal/client"
 	"banyan/internal/bacnet/wire"
+	"banyan/internal/text/charset"
 	"banyan/internal/text/clip"
 	"banyan/model"
 )
@@ -18,6 +19,8 @@ type description struct {
 	*objectType
 	shape
 	limits
+	encoding    charset.Encoding
+	undecodable bool // one of its texts is not valid in that encoding
 	name, text  string
 	names       wire.Names // of its states
 	namesUnread error      // why the state names could not be read, or nil
@@ -44,14 +47,31 @@ func byProperty(refs []client.Ref, results []client.Result) properties {
 
 func (p properties) first(property wire.Property) wire.Element { return p[property].Value.At(0) }
 
-func (p properties) text(property wire.Property) string { return textOf(p.first(property)) }
+func (p properties) text(property wire.Property, encoding charset.Encoding) string {
+	return textOf(p.first(property), encoding)
+}
+
+// hasUndecodable reports whether one of the properties has a text that is not valid in its encoding.
+func (p properties) hasUndecodable(encoding charset.Encoding) bool {
+	for property, result := range p {
+		if property == wire.PresentValue || property == wire.PriorityArray { // they change; see valueOf
+			continue
+		}
+		for _, e := range result.Value {
+			if _, _, valid := e.TextIn(encoding); !valid {
+				return true
+			}
+		}
+	}
+	return false
+}
 
 // maxText is the length of the longest text that history records.
 const maxText = 1024
 
 // textOf returns a name or a message. If it is too long, it is cut and ends with an ellipsis.
-func textOf(e wire.Element) string {
-	text, _ := e.Text()
+func textOf(e wire.Element, encoding charset.Encoding) string {
+	text, _, _ := e.TextIn(encoding)
 	return clip.Marked(text, maxText, "…")
 }
 
@@ -115,7 +135,7 @@ func describeProperties(typ wire.Type) []wire.Property {
 
 // describe builds an object's description from its properties. It fails if they are not enough to
 // show the value correctly.
-func describe(id wire.Object, p properties) (*description, error) {
+func describe(id wire.Object, p properties, encoding charset.Encoding) (*description, error) {
 	if err := p[wire.ObjectName].Err; client.IsBusy(err) || err != nil && p[valueProperty(id.Type())].Err != nil {
 		return nil, err
 	}
@@ -125,7 +145,9 @@ func describe(id wire.Object, p properties) (*description, error) {
 		}
 	}
 
-	d := &description{objectType: objectTypes[id.Type()], shape: shape{typ: id.Type()}, name: p.text(wire.ObjectName), text: p.text(wire.Description)}
+	d := &description{objectType: objectTypes[id.Type()], shape: shape{typ: id.Type()}, encoding: encoding}
+	d.name, d.text = p.text(wire.ObjectName, encoding), p.text(wire.Description, encoding)
+	d.undecodable = p.hasUndecodable(encoding)
 	d.chooseReads(p)
 	d.nameStates(p)
 	d.limits = limitsOf(p)
@@ -173,7 +195,7 @@ func (d *description) nameStates(p properties) {
 
 	switch {
 	case d.value == model.TypeBool:
-		d.names = wire.Names{0: cmp.Or(p.text(wire.InactiveText), "inactive"), 1: cmp.Or(p.text(wire.ActiveText), "active")}
+		d.names = wire.Names{0: cmp.Or(d.stateName(p.first(wire.InactiveText)), "inactive"), 1: cmp.Or(d.stateName(p.first(wire.ActiveText)), "active")}
 	case !d.isMultiState():
 		d.names = d.states
 	default:
@@ -183,11 +205,19 @@ func (d *description) nameStates(p properties) {
 			return // a part of the array would give states the wrong names
 		}
 		for i, e := range p[wire.StateText].Value {
-			if text := textOf(e); text != "" {
+			if text := d.stateName(e); text != "" {
 				d.names[uint64(i+1)] = text
 			}
 		}
 	}
+}
+
+// stateName returns the name of a state, or "" if it cannot be decoded: such names look alike.
+func (d *description) stateName(e wire.Element) string {
+	if _, _, valid := e.TextIn(d.encoding); !valid {
+		return ""
+	}
+	return textOf(e, d.encoding)
 }
 
 // scaleOf reads an accumulator's scale: a factor, or a power of ten.

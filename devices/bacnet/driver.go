@@ -144,6 +144,7 @@ var schema = &model.Schema{
 		{Setting: "objects", Example: "analog-*, binary-output-3"},
 		{Setting: "network_rate", Min: "1", Max: "10000"},
 		command.StrictControl,
+		devices.EncodingControl,
 	},
 	Settings: []model.Setting{
 		model.Option("address", model.Connects, model.String(""), "HOST or HOST:PORT of the device or its router. Empty or :PORT searches the node's subnets."),
@@ -166,6 +167,7 @@ var schema = &model.Schema{
 		model.Option("follow_address", model.Plain, model.Bool(true), "Whether to follow the device to another IP address."),
 		model.Option("listen", model.Plain, model.String(""), "The node's own IP:PORT or :PORT. Empty takes the device's port if that is free."),
 		model.Option(devices.SettingTimeout, model.Connects, model.Duration(9*time.Second), "The time for one request, which is sent three times; 1ms to 10m."),
+		devices.EncodingSetting,
 	},
 	Variables: []model.Variable{
 		variableName:         variable("name", model.TypeString, "The device's name."),

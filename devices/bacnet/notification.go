@@ -56,7 +56,7 @@ func (d *device) noteNotification(n *client.Notice) bool {
 		}
 	}
 
-	t := transition{stamp: string(wire.Encode(body.Field(3).List...)), state: state, text: textOf(body.Field(7))}
+	t := transition{stamp: string(wire.Encode(body.Field(3).List...)), state: state, text: textOf(body.Field(7), d.encoding)}
 	t.priority, _ = body.Field(5).Unsigned()
 	t.unacked, _ = body.Field(9).Bool()
 	t.notified = t.unacked

@@ -14,6 +14,7 @@ import (
 	"banyan/devices"
 	"banyan/internal/bacnet/wire"
 	"banyan/internal/command"
+	"banyan/internal/text/charset"
 )
 
 // Values of the setting alarms.
@@ -44,6 +45,7 @@ type options struct {
 	allowLifeSafety, allowDoors bool
 	allowSchedules              bool
 	strict                      command.Strictness
+	encoding                    charset.Encoding
 }
 
 var numberRanges = []struct {
@@ -75,6 +77,9 @@ func optionsOf(s devices.Settings) (o options, err error) {
 		return o, err
 	}
 	if o.station, err = stationOf(s, o.address); err != nil {
+		return o, err
+	}
+	if o.encoding, err = devices.EncodingOf(s); err != nil {
 		return o, err
 	}
 	o.patterns, err = patternsOf(s["objects"].Text())

@@ -146,7 +146,7 @@ func TestCharacterSets(t *testing.T) {
 	inSite(t, func(s *site) {
 		d := airHandler(simulated.Options{})
 		names := [][2]string{
-			{"\x05Au\xdfenluft \xb0C", "Außenluft °C"}, {"\x00Au\xdfen\x00\x00", "Außen"}, {"\x04\x6e\x29\x5e\xa6\x001", "温度1"},
+			{"\x05Au\xdfenluft \xb0C", "Außenluft °C"}, {"\x00Au\xdfen\x00\x00", "Au\uFFFDen"}, {"\x04\x6e\x29\x5e\xa6\x001", "温度1"},
 			{"\x03\x00\x00\x04\x16", "Ж"}, {"\x01\x03\xa4\x89\xb7\x93\x78", "温度"}, {"\x09unknown", "analog-input-106"},
 		}
 		addRooms(d, len(names))
@@ -159,6 +159,21 @@ func TestCharacterSets(t *testing.T) {
 		for i, name := range names {
 			s.equal(r.At(fmt.Sprint("analog-input-", 101+i)).Label(), name[1])
 		}
+		if len(r.TakeUndecodable()) == 0 {
+			t.Error("the name in Latin-1 is not reported")
+		}
+
+		// The setting changes only the name in character set 0, and no path.
+		r.stop()
+		r.TakeUndecodable()
+		r.resume("encoding=windows-1251")
+		pass(11 * time.Second)
+		r.showsRooms(len(names))
+		names[1][1] = "AuЯen"
+		for i, name := range names {
+			s.equal(r.At(fmt.Sprint("analog-input-", 101+i)).Label(), name[1])
+		}
+		s.equal(fmt.Sprint(r.TakeUndecodable()), "[]")
 	})
 }
 

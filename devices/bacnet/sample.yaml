@@ -18,3 +18,4 @@ local_network: 0
 follow_address: true
 listen: ""
 timeout: 9s
+encoding: utf-8

@@ -10,6 +10,7 @@ import (
 
 	"banyan/devices/bacnet/internal/client"
 	"banyan/internal/bacnet/wire"
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
@@ -43,7 +44,7 @@ func (s *session) offers(bit int) bool {
 }
 
 // handshake finds out what a device can do.
-func handshake(ctx context.Context, conn client.Conn) (*session, error) {
+func handshake(ctx context.Context, conn client.Conn, encoding charset.Encoding) (*session, error) {
 	s := &session{Conn: conn}
 	s.Expiry = new(atomic.Int64)
 	s.valueReader.Conn, s.textReader.Conn = &s.Conn, &s.Conn
@@ -76,7 +77,7 @@ func handshake(ctx context.Context, conn client.Conn) (*session, error) {
 	if p, err = s.readDevice(ctx, slices.Concat(nameplateProperties, heartbeatProperties)...); err != nil {
 		return nil, err
 	}
-	s.nameplate = nameplateOf(p)
+	s.nameplate = nameplateOf(p, encoding)
 	s.heartbeatRefs = slices.DeleteFunc(client.Refs(s.Device, heartbeatProperties...), func(ref client.Ref) bool { return p[ref.Property].Err != nil })
 	return s, nil
 }
@@ -132,12 +133,19 @@ func (d *device) beginSession(s *session) {
 }
 
 // nameplate holds the properties that identify a device.
-type nameplate struct{ name, vendor, model, firmware, serial string }
+type nameplate struct {
+	name, vendor, model, firmware, serial string
+	undecodable                           bool // one of them is not valid in its encoding
+}
 
 var nameplateProperties = []wire.Property{wire.ObjectName, wire.VendorName, wire.ModelName, wire.FirmwareRevision, wire.SerialNumber}
 
-func nameplateOf(p properties) nameplate {
-	return nameplate{p.text(wire.ObjectName), p.text(wire.VendorName), p.text(wire.ModelName), p.text(wire.FirmwareRevision), p.text(wire.SerialNumber)}
+func nameplateOf(p properties, encoding charset.Encoding) nameplate {
+	text := func(property wire.Property) string { return p.text(property, encoding) }
+	return nameplate{
+		text(wire.ObjectName), text(wire.VendorName), text(wire.ModelName), text(wire.FirmwareRevision), text(wire.SerialNumber),
+		p.hasUndecodable(encoding),
+	}
 }
 
 func (n nameplate) identity() string {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"banyan/devices"
 	"banyan/devices/bacnet/internal/client"
@@ -45,8 +46,18 @@ func (d *device) publishStatus(out publisher, s *session) {
 		if schema.Variables[i].Type == model.TypeString {
 			updates[i].Value = model.String(texts[i])
 		}
+		if d.nameplate.undecodable && strings.ContainsRune(texts[i], utf8.RuneError) {
+			updates[i].Quality = devices.QualityUndecodable
+		}
 	}
 	out.Publish(updates)
+
+	isUndecodable := func(o *object) bool {
+		return o.desc != nil && o.desc.undecodable || o.valueProblem == problemUndecodable
+	}
+	if d.nameplate.undecodable || slices.ContainsFunc(d.order, isUndecodable) {
+		devices.ReportUndecodable(out.Publisher, "")
+	}
 }
 
 func (d *device) countObjects(counts *[deviceVariables]int64) {

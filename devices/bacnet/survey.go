@@ -16,6 +16,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/bacnet/internal/client"
 	"banyan/internal/bacnet/wire"
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
@@ -146,7 +147,7 @@ func (s *survey) identify(ctx context.Context, a client.Announced, all []client.
 	conn := s.conn(a)
 	var texts [3]string
 	for i, ref := range client.Refs(conn.Device, wire.ObjectName, wire.VendorName, wire.ModelName) {
-		texts[i] = textOf(conn.Get(ctx, ref).Value.At(0))
+		texts[i] = textOf(conn.Get(ctx, ref).Value.At(0), charset.UTF8)
 	}
 
 	description := fmt.Sprintf("instance %d", a.Instance)

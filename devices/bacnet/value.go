@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"banyan/devices"
 	"banyan/devices/bacnet/internal/client"
 	"banyan/internal/bacnet/wire"
 	"banyan/internal/invalid"
@@ -29,6 +30,8 @@ type problem struct {
 	quality model.Quality
 	text    string
 }
+
+var problemUndecodable = problem{devices.QualityUndecodable, "its text cannot be decoded: check the setting encoding"}
 
 func problemOf(err error) problem {
 	switch {
@@ -66,7 +69,10 @@ func isFinite(n float64) bool { return !math.IsNaN(n) && !math.IsInf(n, 0) }
 
 // valueOf converts a present value. With a problem there may be no value.
 func (d *description) valueOf(e wire.Element) (model.Value, problem) {
-	if text, ok := e.Text(); ok && d.value == model.TypeString {
+	if text, isText, valid := e.TextIn(d.encoding); isText && d.value == model.TypeString {
+		if !valid {
+			return model.String(text), problemUndecodable
+		}
 		return model.String(text), problem{}
 	}
 
@@ -141,7 +147,8 @@ func (d *description) elementOf(v model.Value) (wire.Element, error) {
 		return wire.Element{}, invalid.Input("see its variable states", "it has no state %d", n)
 	}
 
-	fits, e := true, wire.Text(v.Text())
+	text, err := d.encoding.Encode(v.Text())
+	fits, e := err == nil, wire.Text(text)
 	switch d.tag {
 	case wire.TagReal:
 		losesDigits := math.Abs(f) > 1<<24 && float64(float32(f)) != f

@@ -10,3 +10,4 @@ ca: ""
 client_certificate: ""
 client_key: ""
 insecure_skip_verify: false
+encoding: utf-8

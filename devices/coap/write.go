@@ -76,7 +76,7 @@ func (d *device) readBack(ctx context.Context, point *mapping.Mapped, sent model
 		return mapping.NotRead(a.problem), a.code, nil
 	}
 
-	found, quality, _ := point.Value(&mapping.Content{Payload: a.body})
+	found, quality, _ := point.Value(&mapping.Content{Payload: a.body, Encoding: d.view.Encoding})
 	return mapping.Observe(found.Equal(sent), model.Value{}, found, quality), a.code, nil
 }
 

@@ -38,6 +38,7 @@ type Recorder struct {
 	readings []devices.Reading
 	stalled  chan struct{}
 
+	undecodable []string
 	alarms      []devices.Alarm
 	obligations devices.Obligations
 }
@@ -375,4 +376,18 @@ func (r *Recorder) collect(prefix string, all map[string]devices.Update) {
 		}
 		c.collect(below, all)
 	}
+}
+
+// Undecodable implements devices.EncodingWatcher.
+func (r *Recorder) Undecodable(sender string) {
+	defer r.lock()()
+	r.undecodable = append(r.undecodable, sender)
+}
+
+// TakeUndecodable returns the senders that Undecodable has been given since the last call.
+func (r *Recorder) TakeUndecodable() []string {
+	defer r.lock()()
+	senders := r.undecodable
+	r.undecodable = nil
+	return senders
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
@@ -92,7 +93,8 @@ func allowedPlugins(dir string) (paths []string, err error) {
 	if err != nil {
 		return nil, refused(what+" cannot be read", "let the node's user read it")
 	}
-	for i, line := range strings.Split(strings.TrimPrefix(string(text), "\uFEFF"), "\n") {
+	lines, _ := charset.Decode(string(text), charset.UTF8) // a damaged path matches no program
+	for i, line := range strings.Split(lines, "\n") {
 		switch line = strings.TrimSpace(line); {
 		case line == "" || line[0] == '#':
 		case !filepath.IsAbs(line):

@@ -9,9 +9,13 @@ package exec
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 	"time"
+	"unicode/utf8"
 
 	"banyan/devices"
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
@@ -94,7 +98,10 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	now := model.TimeOf(time.Now())
 	values, summary, isPlugin := d.asPlugin(r)
 	if isPlugin || err == nil && d.outputIndex >= 0 { // a failure must not clear the text, which would withdraw the alert
-		publish.Publish([]devices.Update{{Variable: d.outputIndex, Value: model.String(summary), Source: now}})
+		publish.Publish([]devices.Update{{Variable: d.outputIndex, Value: model.String(summary), Quality: r.qualityOf(summary), Source: now}})
+	}
+	if isPlugin && r.undecodable {
+		devices.ReportUndecodable(publish, "")
 	}
 	if r.ended {
 		publish.Publish([]devices.Update{{Variable: variableExitCode, Value: model.Int64(int64(r.code)), Source: now}})
@@ -104,11 +111,21 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 		err = nil
 	case err != nil:
 		return err
+	case r.undecodable:
+		return fmt.Errorf("the program's output is not valid %s: check the setting encoding", d.options.encoding.Name())
 	default:
 		values, err = parseOutput(r.output, d.options.points)
 	}
 	publish.Publish(d.options.updates(values, now))
 	return d.options.suspected.Err(err)
+}
+
+// qualityOf returns the quality of a text from the output.
+func (r *result) qualityOf(text string) model.Quality {
+	if r.undecodable && strings.ContainsRune(text, utf8.RuneError) {
+		return devices.QualityUndecodable
+	}
+	return model.QualityGood
 }
 
 // waitForSlot waits until the last run is over and the concurrency limit allows another program.
@@ -137,6 +154,8 @@ func (d *device) run(ctx context.Context, release func()) (result, error) {
 		defer close(idle)
 		defer release()
 		r, err = run(ctx, &d.options)
+		text, ok := charset.Decode(r.output, d.options.encoding)
+		r.output, r.undecodable = text, !ok
 	}()
 	select {
 	case <-idle:

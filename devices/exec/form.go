@@ -3,6 +3,7 @@ package exec
 import (
 	"slices"
 
+	"banyan/devices"
 	"banyan/model"
 )
 
@@ -11,6 +12,7 @@ var programForm = model.Form{
 	{Setting: "arguments", Basic: true, Syntax: model.SyntaxLines},
 	{Setting: "environment", Syntax: model.SyntaxLines},
 	{Setting: "secret_environment", Syntax: model.SyntaxLines},
+	devices.EncodingControl,
 }
 
 var form = slices.Concat(programForm, model.Form{

@@ -60,6 +60,7 @@ var nagiosSchema = &model.Schema{
 		// The usual defaults would kill a plugin before its own timeout of 10 s lets it say what is wrong.
 		model.Option(devices.SettingPollInterval, model.Plain, model.Duration(time.Minute), "Interval between runs of the plugin, 10ms to 720h."),
 		model.Option(devices.SettingTimeout, model.Connects, model.Duration(time.Minute), "Time after which the plugin is killed and the check is critical, 1ms to 10m."),
+		encodingSetting,
 	},
 	Variables: []model.Variable{
 		pluginStatus:     {Name: "status", Type: model.TypeString, Description: "State of the check: ok, warning, critical or unknown."},
@@ -168,9 +169,12 @@ func (p *plugin) Poll(ctx context.Context, publish devices.Publisher) error {
 	}
 	p.runner.hung = p.runner.hung || state != stateOK && time.Since(began) >= p.slow
 	now := model.TimeOf(time.Now())
+	if r.undecodable && !r.flooded {
+		devices.ReportUndecodable(publish, "")
+	}
 	publish.Publish([]devices.Update{ // the text comes first, because the status raises the alert that quotes it
-		{Variable: pluginOutput, Value: model.String(fmt.Sprintf("%.*s", maxSummary, out.Summary)), Source: now},
-		{Variable: pluginLongOutput, Value: model.String(longOutput(out)), Source: now},
+		{Variable: pluginOutput, Value: model.String(fmt.Sprintf("%.*s", maxSummary, out.Summary)), Quality: r.qualityOf(out.Summary), Source: now},
+		{Variable: pluginLongOutput, Value: model.String(longOutput(out)), Quality: r.qualityOf(longOutput(out)), Source: now},
 		{Variable: pluginProblems, Value: model.String(out.Problems), Source: now},
 		{Variable: pluginExitCode, Value: model.Int64(int64(r.code)), Source: now},
 		{Variable: pluginStatus, Value: model.String(stateNames[state]), Source: now},

@@ -8,7 +8,6 @@ import (
 	"io"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"banyan/model"
 )
@@ -23,8 +22,6 @@ func parseOutput(output []byte, points []point) (map[string]model.Value, error) 
 	}
 	text := bytes.TrimSpace(output)
 	switch {
-	case !utf8.Valid(text):
-		return nil, errors.New("the program's output is not UTF-8")
 	case len(text) == 0:
 		return nil, errors.New("it printed nothing")
 	case text[0] == '{':

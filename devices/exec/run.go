@@ -49,6 +49,7 @@ type result struct {
 	code          int
 	exitText      string // "exit status 3", "signal: killed"
 	output        []byte
+	undecodable   bool   // output has U+FFFD for bytes that are not valid in the encoding
 	lastErrorLine string // the last line of its error output
 	hint          string // what to do, if the service's sandbox has made it fail
 }

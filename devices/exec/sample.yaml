@@ -14,3 +14,4 @@ points: |
   name:string
   uptime:duration
   since:time
+encoding: utf-8

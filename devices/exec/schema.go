@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"banyan/devices"
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
@@ -34,11 +35,15 @@ var schema = &model.Schema{
 		local("secret_environment", model.Plain, "Environment variables with secret values, one NAME=value per line.", true),
 		model.Option("points", model.Plain, model.String(""),
 			"Values that the program prints, one \"name:type\" or \"name:type:unit\" per line. The types are bool, int64, float64, string, duration and time."),
+		encodingSetting,
 	},
 	Variables: []model.Variable{
 		variableExitCode: {Name: "exit_code", Type: model.TypeInt64, Description: "Exit code of the program: 0 for success, or -1 if a signal ended it."},
 	},
 }
+
+// encodingSetting is local, because secrets are not recognized in output that is decoded wrongly.
+var encodingSetting = devices.EncodingSetting.AtItsNode()
 
 // local declares a setting that controls what runs on this machine, and so cannot be set over a
 // link.
@@ -77,6 +82,7 @@ type options struct {
 	// removed only from messages, and not from the names and values of measurements.
 	suspected devices.Redactor
 	points    []point
+	encoding  charset.Encoding // of the output
 }
 
 func parse(s devices.Settings, dir string) (options, error) {
@@ -100,7 +106,7 @@ func parse(s devices.Settings, dir string) (options, error) {
 	return o, err
 }
 
-// parseCommand reads the arguments and the environment.
+// parseCommand reads the arguments, the environment and the encoding.
 func (o *options) parseCommand(s devices.Settings) error {
 	var err error
 	if o.arguments, err = lines("arguments", s); err != nil {
@@ -122,7 +128,8 @@ func (o *options) parseCommand(s devices.Settings) error {
 		o.environment = append(o.environment, all...)
 	}
 	o.suspected = append(devices.SecretsOf(schema, s), o.secrets...)
-	return nil
+	o.encoding, err = devices.EncodingOf(s)
+	return err
 }
 
 // lines splits a setting into lines; the final newline is optional. Errors do not quote the value.
@@ -175,7 +182,9 @@ func parsePoints(text string) ([]point, error) {
 	case len(points) > maxPoints:
 		return nil, devices.BadSetting("points", "there are %d, at most %d are allowed", len(points), maxPoints)
 	}
-	if err := devices.Complete(shapeOf(points)).Validate(); err != nil {
+	shape := devices.Complete(shapeOf(points))
+	shape.Settings = slices.DeleteFunc(shape.Settings, func(s model.Setting) bool { return s.Name == devices.EncodingSetting.Name }) // it yields to a point
+	if err := shape.Validate(); err != nil {
 		return nil, devices.BadSetting("points", "%v", err)
 	}
 	return points, nil

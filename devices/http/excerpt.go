@@ -31,10 +31,8 @@ func (o *options) excerpt(body []byte, contentType string) string {
 	media, _, _ := mime.ParseMediaType(contentType) // an invalid one is not quoted
 	switch {
 	case media == "text/html":
-		text = visibleText(decoded(body, contentType))
-	case media == "text/plain":
-		text = string(decoded(body, contentType))
-	case strings.HasSuffix(media, "json"):
+		text = visibleText(body)
+	case media == "text/plain", strings.HasSuffix(media, "json"):
 		text = string(body)
 	}
 

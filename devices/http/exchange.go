@@ -238,27 +238,32 @@ func (x *exchange) finish(response *http.Response) error {
 	}
 	x.bodyRead = true
 	contentType := response.Header.Get("Content-Type")
+	var p page
 	var hasExpected, hasExcluded bool
 	if needed {
 		text, whole := decompress(response, body.Bytes(), o.maxBody)
 		x.bodyChecked = o.checksBody()
 		x.body = text
 		x.complete = x.complete && whole
-		hasExpected = o.matches(text, contentType)
-		hasExcluded = o.hasExcluded(text, contentType)
+		p = o.pageOf(text, contentType)
+		hasExpected = o.matches(p)
+		hasExcluded = o.hasExcluded(p)
 	}
-	mayHaveExcluded := o.excludes != "" && !x.complete
+	mayHaveExcluded := o.excludes != "" && !x.complete || p.mayHide(o.excludes)
+	mayHaveExpected := p.mayHide(o.contains) || o.pattern != nil && p.mayHide(o.pattern.String())
 	x.matches = hasExpected && !hasExcluded && !mayHaveExcluded
 
 	switch {
 	case quoted:
-		return fmt.Errorf("the status is %d %s%s", x.status, http.StatusText(x.status), o.excerpt(x.body, contentType))
+		return fmt.Errorf("the status is %d %s%s", x.status, http.StatusText(x.status), o.excerpt(p.text, contentType))
 	case !o.isExpected(x.status):
 		return fmt.Errorf("the status is %d %s", x.status, http.StatusText(x.status))
 	case !x.bodyChecked || x.matches:
 		return nil
 	case hasExcluded:
 		return fmt.Errorf("the body contains %.100q", o.excludes)
+	case x.complete && (hasExpected || mayHaveExpected):
+		return errors.New("the body cannot be searched, because it cannot be decoded: check the setting encoding")
 	case hasExpected:
 		return fmt.Errorf("only the first %d bytes of the body were searched for the unwanted text: raise max_body", size)
 	case !x.complete:

@@ -11,6 +11,7 @@ import (
 	"banyan/devices"
 	"banyan/internal/net/egress"
 	"banyan/internal/net/httpclient"
+	"banyan/internal/text/charset"
 )
 
 // options are the settings in Go's types.
@@ -25,6 +26,7 @@ type options struct {
 	expected      []statusRange
 	contains      string
 	excludes      string
+	encoding      charset.Encoding
 	quoteErrors   bool
 	pattern       *regexp.Regexp // nil for none
 	maxBody       int64
@@ -44,6 +46,10 @@ func parse(s devices.Settings) (options, error) {
 		method: s["method"].Text(), body: s["body"].Text(), username: s["username"].Text(), password: s["password"].Text(),
 		contains: s["body_contains"].Text(), maxBody: s["max_body"].Int64(), http2: s["http2"].Bool(), keepAlive: s["keep_alive"].Bool(),
 		excludes: s["body_excludes"].Text(),
+	}
+	var err error
+	if o.encoding, err = devices.EncodingOf(s); err != nil {
+		return o, err
 	}
 	redirects := s["max_redirects"].Int64()
 	switch {
@@ -71,7 +77,6 @@ func parse(s devices.Settings) (options, error) {
 			return o, err
 		}
 	}
-	var err error
 	o.verification, err = devices.NewVerification(s)
 	return o, err
 }

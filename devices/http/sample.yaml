@@ -27,3 +27,4 @@ server_name: ""
 insecure_skip_verify: false
 legacy_tls: false
 profile: ""
+encoding: utf-8

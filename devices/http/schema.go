@@ -58,6 +58,7 @@ var schema = &model.Schema{
 		{Setting: "max_body", Min: "0", Max: "4194304", Unit: "bytes"},
 		{Setting: "max_redirects", Min: "0", Max: "20"},
 		{Setting: "profile", Syntax: model.SyntaxProfile},
+		devices.EncodingControl,
 	},
 	Settings: slices.Concat([]model.Setting{
 		model.Option("url", model.DirectsSecrets, model.String(""), "URL to request, beginning with http:// or https://, without a user name or password."),
@@ -81,6 +82,7 @@ var schema = &model.Schema{
 		model.SecretOption("proxy_password", "Password for the proxy."),
 	}, devices.CertificateSettings(), []model.Setting{
 		model.Option(devices.SettingProfile, model.Plain, model.String(""), "Device profile, which maps a JSON body to points and tables; empty for none."),
+		devices.EncodingSetting,
 	}),
 	Variables: slices.Concat([]model.Variable{
 		variableStatus:        {Name: "status", Type: model.TypeInt64, Description: "HTTP status code of the final response."},

@@ -6,12 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 	"unicode/utf8"
 
 	"banyan/devices"
 	"banyan/devices/internal/mapping"
 	"banyan/devices/profiles"
+	"banyan/internal/text/charset"
 	"banyan/model"
 
 	"github.com/theory/jsonpath"
@@ -112,7 +114,7 @@ func (d *device) publishValues(publish devices.Publisher, x *exchange) (problem 
 	if !x.complete {
 		return "", fmt.Errorf("the body does not end within max_body, %d bytes, or its compression is damaged", d.options.maxBody)
 	}
-	document, err := parseBody(x.body)
+	document, err := parseBody(x.body, d.options.encoding)
 	if err != nil {
 		return "", err
 	}
@@ -124,8 +126,9 @@ func (d *device) publishValues(publish devices.Publisher, x *exchange) (problem 
 }
 
 // parseBody decodes exactly one JSON value. Unlike a device's message, a body is not repaired.
-func parseBody(body []byte) (document any, err error) {
-	body = bytes.TrimPrefix(body, []byte("\uFEFF"))
+// JSON has no charset parameter (RFC 8259, section 11), so only the setting names its encoding.
+func parseBody(body []byte, encoding charset.Encoding) (document any, err error) {
+	body, decodable := charset.Decode(body, encoding)
 	malformed := func(offset int, why string) error {
 		before := body[:max(offset, 0)]
 		column := utf8.RuneCount(before[bytes.LastIndexByte(before, '\n')+1:]) + 1
@@ -135,12 +138,8 @@ func parseBody(body []byte) (document any, err error) {
 	if err := json.Unmarshal(body, new(json.RawMessage)); errors.As(err, &syntax) {
 		return nil, malformed(int(syntax.Offset)-1, syntax.Error())
 	}
-	for offset := 0; offset < len(body); {
-		r, size := utf8.DecodeRune(body[offset:])
-		if r == utf8.RuneError && size == 1 {
-			return nil, malformed(offset, "invalid UTF-8")
-		}
-		offset += size
+	if !decodable {
+		return nil, malformed(bytes.IndexRune(body, utf8.RuneError), "invalid "+strings.ToUpper(encoding.Name())+"; check the setting encoding")
 	}
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	decoder.UseNumber()

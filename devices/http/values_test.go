@@ -12,6 +12,7 @@ import (
 
 	"banyan/devices/devicetest"
 	"banyan/devices/profiles"
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
@@ -82,7 +83,7 @@ func TestValuesFromJSON(t *testing.T) {
 }
 
 func TestRowsBySelectionAndSeveralIndexes(t *testing.T) {
-	document, err := parseBody([]byte(`{"q": [{"host": "a", "name": "x", "n": 1}, {"host": "b", "name": "x", "n": 2}], "o": {"k": {"n": 3}, "j": {"n": 4}}, "none": null}`))
+	document, err := parseBody([]byte(`{"q": [{"host": "a", "name": "x", "n": 1}, {"host": "b", "name": "x", "n": 2}], "o": {"k": {"n": 3}, "j": {"n": 4}}, "none": null}`), charset.UTF8)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,3 +15,4 @@ ca: ""
 certificate: ""
 key: ""
 shipper_formats: true
+encoding: utf-8

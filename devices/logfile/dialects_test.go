@@ -67,7 +67,7 @@ var dialectLines = []struct{ zone, line, want string }{
 	{"UTC", `date=2026-01-15 time=16:10:01 tz="+0300" level=error msg=x`, "13:10:01 error x"},
 
 	{"UTC", "\uFEFF2026-01-15T13:10:01Z \x1b[31mERROR\x1b[0m disk \x1b[1mfull\x1b[0m", "13:10:01 error disk full"},
-	{"UTC", "2026-01-15 13:10:01 ERROR St\xf6rung", "13:10:01 error Störung"},
+	{"UTC", "2026-01-15 13:10:01 ERROR St\xf6rung", "13:10:01 error St\uFFFDrung"},
 	{"Asia/Tokyo", criTime + "stderr F 2026/01/15 13:10:01 [error] 1#1: x", "13:10:01 error x"},
 	{"UTC", `{"log":"{\"level\":\"warn\",\"msg\":\"x\"}\n","stream":"stderr","attrs":{"a":"b"},"time":"2026-01-15T13:10:01Z"}`, "13:10:01 warning x"},
 }
@@ -149,7 +149,7 @@ func TestFraming(t *testing.T) {
 	}{
 		"UTF-16LE":              {wide("\uFEFF"+lines, false), nil, wantLines},
 		"UTF-16BE":              {wide("\uFEFF"+lines, true), nil, wantLines},
-		"UTF-16LE without mark": {wide(lines, false), nil, wantLines},
+		"UTF-16LE without mark": {wide(lines, false), []any{"encoding", "utf-16le"}, wantLines},
 		"UTF-16 multiline":      {wide("\uFEFFERROR a\n b\nWARN c\n", false), []any{"multiline", `^[A-Z]`}, []string{"- error a\n b", "- warning c"}},
 		"Shift JIS":             {"ERROR \x8f\xe1\x8aQ\n", []any{"encoding", "shift_jis"}, []string{"- error 障害"}},
 		"CRI streams taking turns": {
@@ -192,7 +192,7 @@ func TestFraming(t *testing.T) {
 
 func TestShipperFormats(t *testing.T) {
 	for _, c := range []struct{ line, off, on string }{
-		{`{"__REALTIME_TIMESTAMP":"1768482601000000","PRIORITY":"2","MESSAGE":[84,252,114]}`, "13:10:01 critical [84,252,114]", "13:10:01 critical Tür"},
+		{`{"__REALTIME_TIMESTAMP":"1768482601000000","PRIORITY":"2","MESSAGE":[84,252,114]}`, "13:10:01 critical [84,252,114]", "13:10:01 critical T\uFFFDr"},
 		{`{"ISODATE":"2026-01-15T14:10:01+01:00","PRIORITY":"err","MESSAGE":"[1,2]"}`, "- error [1,2]", "13:10:01 error [1,2]"},
 		{`{"date":1768482601.5,"pri":"131","ident":"a","log":"x"}`, "- notice x", "13:10:01.5 error x"},
 		{`{"date":1768400000,"time":1768482601,"level":"warn","msg":"x","err":{"message":"y"}}`, "13:10:01 warning x", "13:10:01 warning x"},

@@ -212,7 +212,7 @@ func (f *follower) addEvents(t *trail, p *file, data []byte, mode flushMode) (us
 		origin.path = filepath.Join(f.options.folder, t.name)
 	}
 	frame := f.options.framing(p, data)
-	origin.charset = frame.charset
+	origin.encoding = frame.encoding
 	for !f.full() {
 		used += frame.padding(data[used:], p.offset+int64(used), p.part == 0)
 		size, whole := frame.next(data[used:], mode)

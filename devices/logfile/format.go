@@ -3,6 +3,8 @@ package logfile
 import (
 	"strings"
 
+	"banyan/internal/text/charset"
+	"banyan/internal/text/clip"
 	"banyan/internal/text/dialect"
 	"banyan/model"
 )
@@ -50,10 +52,11 @@ type eventBuilder struct {
 	fields     fields
 
 	unparsed, unknownTime, unknownEncoding int64
+	undecodable                            string // the textOrigin.path of the last text that was counted in unknownEncoding
 }
 
 func newEventBuilder(o *options) *eventBuilder {
-	m := &eventBuilder{parser: lineParser{zone: o.zone, order: o.order}, source: o.source, containers: o.format == formatAuto, pattern: o.format == formatPattern}
+	m := &eventBuilder{parser: lineParser{zone: o.zone, order: o.order, encoding: o.encoding}, source: o.source, containers: o.format == formatAuto, pattern: o.format == formatPattern}
 	m.parser.shipperFormats = o.shipperFormats
 	m.parse = o.parser(&m.parser)
 	return m
@@ -65,17 +68,21 @@ type textOrigin struct {
 	part  int          // number of the part of an overlong text, from 1; 0 if whole
 	first *model.Event // time, source and severity of the first part
 
-	charset dialect.Charset // character encoding of the file
+	encoding charset.Encoding // of the file
 }
 
 // event builds an event from a text without its line end, given both as bytes and as a string, and
 // returns its size. The result never exceeds the limits of an event.
 func (m *eventBuilder) event(e *model.Event, raw []byte, text string, origin textOrigin) (size int) {
-	written, sure := origin.charset.Decode(text)
-	if !sure {
+	written, ok := charset.Decode(text, origin.encoding)
+	if !ok {
 		m.unknownEncoding++
+		m.undecodable = origin.path
 	}
-	written = strings.TrimSuffix(strings.TrimPrefix(written, byteOrderMark), "\r")
+	if len(written) > maxDecoded {
+		written = clip.Prefix(written, maxDecoded)
+	}
+	written = strings.TrimSuffix(written, "\r")
 	line := dialect.Plain(written)
 	m.reset(e, line)
 	m.fields.begin()
@@ -118,8 +125,6 @@ func (m *eventBuilder) event(e *model.Event, raw []byte, text string, origin tex
 	m.reset(e, line)
 	return m.finish(e, raw, text, origin)
 }
-
-const byteOrderMark = "\uFEFF"
 
 // tryParse resets the event and its fields, and parses a line.
 func (m *eventBuilder) tryParse(line string, e *model.Event) bool {

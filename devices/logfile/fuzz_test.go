@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/text/charset"
 	"banyan/internal/text/dialect"
 	"banyan/model"
 )
@@ -71,8 +72,8 @@ func FuzzJSON(f *testing.F) {
 	f.Fuzz(func(t *testing.T, line string) {
 		m := makerOf(formatJSON)
 		e := fuzzed(t, m, line)
-		text, _ := dialect.Charset{}.Decode(line)
-		text = dialect.Plain(strings.TrimSuffix(strings.TrimPrefix(text, byteOrderMark), "\r"))
+		text, _ := charset.Decode(line, charset.UTF8)
+		text = dialect.Plain(strings.TrimSuffix(text, "\r"))
 		var want map[string]any
 		valid := json.Unmarshal([]byte(text), &want) == nil && want != nil
 		if !valid && json.Valid([]byte(text)) && strings.HasPrefix(strings.TrimLeft(text, " \t\r\n"), "{") {

@@ -79,6 +79,9 @@ func (f *follower) record(ctx context.Context) error {
 	f.counts.unparsed.Add(f.builder.unparsed)
 	f.counts.unknownTime.Add(f.builder.unknownTime)
 	f.counts.unknownEncoding.Add(f.builder.unknownEncoding)
+	if f.builder.unknownEncoding > 0 {
+		devices.ReportUndecodable(f.events, f.builder.undecodable)
+	}
 	f.builder.unparsed = 0
 	f.builder.unknownTime = 0
 	f.builder.unknownEncoding = 0

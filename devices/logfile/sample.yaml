@@ -7,7 +7,7 @@ multiline: '^\d{4}-\d\d-\d\d '
 from_beginning: false
 timezone: Europe/Berlin
 source: app.example.org
-encoding: auto
+encoding: utf-8
 date_order: ymd
 member: ""
 shipper_formats: true

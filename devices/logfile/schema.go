@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/internal/text/dialect"
+	"banyan/internal/text/charset"
 	"banyan/internal/text/shipper"
 	"banyan/model"
 )
@@ -22,6 +22,7 @@ const (
 	maxPath    = 4096      // bytes
 	maxPattern = 4096      // bytes of a regular expression
 	maxText    = 64 << 10  // bytes of one event's text; longer ones are split
+	maxDecoded = 160 << 10 // bytes of that text in UTF-8, so that an event can also have the raw bytes
 	maxLines   = 500       // maximum lines in one event
 	maxEvents  = 2000      // per batch
 	maxBatch   = 1 << 20   // bytes per batch
@@ -68,7 +69,7 @@ var schema = &model.Schema{
 		{Setting: "pattern", Basic: true, Syntax: model.SyntaxCode, When: "format=pattern"},
 		{Setting: "multiline", Syntax: model.SyntaxCode},
 		{Setting: "timezone", Syntax: model.SyntaxTimeZone},
-		{Setting: "encoding", Choices: []string{"auto", "utf-8", "utf-16le", "windows-1251", "windows-1252", "shift_jis"}, Open: true},
+		devices.EncodingControl,
 		{Setting: "date_order", Choices: []string{"dmy", "mdy", "ymd"}},
 	},
 	Settings: []model.Setting{
@@ -80,7 +81,7 @@ var schema = &model.Schema{
 		model.Option("from_beginning", model.Plain, model.Bool(false), "At the very first start, read existing files from the beginning instead of the end."),
 		model.Option("timezone", model.Plain, model.String(""), "Time zone of times that do not name one, like Europe/Berlin; empty for that of the node."),
 		model.Option("source", model.Plain, model.String(""), "Event source for lines that name no host."),
-		model.Option("encoding", model.Plain, model.String("auto"), "Character encoding, like utf-8, utf-16le, windows-1251 or shift_jis. auto detects UTF-8, UTF-16 and Windows-1252."),
+		devices.EncodingSetting,
 		model.Option("date_order", model.Plain, model.String(""), "Order of day, month and year in dates like 01/02/2026: dmy, mdy or ymd. If empty, ambiguous dates are not used."),
 		devices.MemberSetting,
 		shipper.Setting("Whether the JSON keys of journald, syslog-ng and other log shippers, and rsyslog's escapes such as #012, are interpreted."),
@@ -109,7 +110,7 @@ type options struct {
 	fromBeginning bool
 	zone          *time.Location
 	source        string
-	charset       dialect.Charset
+	encoding      charset.Encoding
 	order         string // order of day, month and year in dates; empty if unknown
 	intervals     intervals
 
@@ -162,8 +163,8 @@ func parseOptions(s devices.Settings) (options, error) {
 	if o.eventStart, err = expression("multiline", s); err != nil {
 		return o, err
 	}
-	if o.charset, err = dialect.CharsetNamed(s["encoding"].Text()); err != nil {
-		return o, devices.BadSetting("encoding", "%v", err)
+	if o.encoding, err = devices.EncodingOf(s); err != nil {
+		return o, err
 	}
 	if o.order = s["date_order"].Text(); !slices.Contains([]string{"", "dmy", "mdy", "ymd"}, o.order) {
 		return o, devices.BadSetting("date_order", "%.20q is not an order: use dmy, mdy or ymd", o.order)

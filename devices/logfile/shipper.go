@@ -1,6 +1,7 @@
 package logfile
 
 import (
+	"banyan/internal/text/charset"
 	"banyan/internal/text/dialect"
 	"banyan/internal/text/shipper"
 	"banyan/model"
@@ -24,7 +25,7 @@ func (c *lineParser) applyParts(e *model.Event, p shipper.Parts, except [roles]b
 		e.Source = p.Source
 	}
 	if !except[roleMessage] && p.Message != "" {
-		e.Message, _ = dialect.Charset{}.Decode(p.Message)
+		e.Message, _ = charset.Decode(p.Message, c.encoding) // journald gives what is not UTF-8 as an array of bytes
 	}
 }
 

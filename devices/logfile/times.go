@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"banyan/internal/text/charset"
 	"banyan/internal/text/dialect"
 	"banyan/model"
 )
@@ -22,6 +23,7 @@ type lineParser struct {
 	unknownTime bool   // the current line has a time that could not be interpreted
 
 	shipperFormats bool // the setting of that name
+	encoding       charset.Encoding
 
 	lastLayout   string // the last layout, and whether it names a day
 	layoutHasDay bool

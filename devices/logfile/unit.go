@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"banyan/internal/text/charset"
 	"banyan/internal/text/dialect"
 )
 
@@ -22,27 +23,27 @@ const (
 // framing splits the bytes of one file into units. A unit is the line or lines of one event.
 type framing struct {
 	eventStart *regexp.Regexp // matches the first line of an event; nil if each line is one
-	charset    dialect.Charset
+	encoding   charset.Encoding
 	newline    string // two bytes in UTF-16; empty in all other encodings
 	containers bool   // lines that a container runtime has split are joined
 }
 
 // framing returns the framing of a file whose next bytes are data.
 func (o *options) framing(p *file, data []byte) framing {
-	f := framing{eventStart: o.eventStart, charset: o.charset}
+	f := framing{eventStart: o.eventStart, encoding: o.encoding}
 	start := p.start
 	if p.offset == 0 {
 		start = data
 	}
-	if name := wideEncoding(start, o.charset.Name() == ""); name != "" {
-		f.charset, _ = dialect.CharsetNamed(name) // cannot fail: the charset name has been validated
-	} else if bytes.HasPrefix(start, []byte(byteOrderMark)) {
-		f.charset, _ = dialect.CharsetNamed(dialect.UTF8)
+	for _, m := range byteOrderMarks {
+		if bytes.HasPrefix(start, m.mark) {
+			f.encoding, _ = charset.Named(m.encoding) // the name is valid
+		}
 	}
-	switch f.charset.Name() {
-	case dialect.UTF16LE:
+	switch f.encoding.Name() {
+	case "utf-16le":
 		f.newline = "\n\x00"
-	case dialect.UTF16BE:
+	case "utf-16be":
 		f.newline = "\x00\n"
 	default:
 		f.containers = o.format == formatAuto
@@ -50,28 +51,11 @@ func (o *options) framing(p *file, data []byte) framing {
 	return f
 }
 
-// wideEncoding recognises UTF-16 by its byte order mark or, with sniff, by four ASCII characters.
-func wideEncoding(start []byte, sniff bool) string {
-	switch {
-	case bytes.HasPrefix(start, []byte("\xff\xfe")):
-		return dialect.UTF16LE
-	case bytes.HasPrefix(start, []byte("\xfe\xff")):
-		return dialect.UTF16BE
-	case !sniff || len(start) < 8:
-		return ""
-	}
-	for low, name := range [...]string{dialect.UTF16LE, dialect.UTF16BE} {
-		is := true
-		for i := 0; i < 8; i += 2 {
-			ascii := start[i+low] != 0 && start[i+low] < utf8.RuneSelf
-			is = is && ascii && start[i+1-low] == 0
-		}
-		if is {
-			return name
-		}
-	}
-	return ""
-}
+// byteOrderMarks decide for a whole file, whose lines are decoded one by one.
+var byteOrderMarks = []struct {
+	mark     []byte
+	encoding string
+}{{[]byte("\uFEFF"), "utf-8"}, {[]byte("\xff\xfe"), "utf-16le"}, {[]byte("\xfe\xff"), "utf-16be"}}
 
 // padding returns how many bytes to skip at an offset: the second half of a UTF-16 line end, and,
 // between events, the NULs left by a writer that has not noticed a truncation.
@@ -115,8 +99,8 @@ func (f *framing) blank(text string) bool {
 	if len(text) > 4 {
 		return false
 	}
-	text, _ = f.charset.Decode(text)
-	return strings.TrimSuffix(strings.TrimPrefix(text, byteOrderMark), "\r") == ""
+	text, _ = charset.Decode(text, f.encoding)
+	return strings.TrimSuffix(text, "\r") == ""
 }
 
 // starts reports whether a line begins an event. The pattern is matched against the decoded line,
@@ -126,8 +110,7 @@ func (f *framing) starts(line []byte) bool {
 	if f.eventStart == nil {
 		return true
 	}
-	text, _ := f.charset.Decode(string(line[:len(line)-f.lineEnd(line)]))
-	text = strings.TrimPrefix(text, byteOrderMark)
+	text, _ := charset.Decode(string(line[:len(line)-f.lineEnd(line)]), f.encoding)
 	if f.containers {
 		if w, is := parseContainerLine(text); is {
 			at := f.eventStart.FindStringIndex(text)

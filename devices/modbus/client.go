@@ -7,6 +7,8 @@ import (
 	"errors"
 	"sync/atomic"
 	"time"
+
+	"banyan/internal/text/charset"
 )
 
 // client talks to one unit over a connection. It is safe for concurrent use.
@@ -28,6 +30,7 @@ type options struct {
 	anyUnit, anyTransaction              bool
 	connectDelay, pause, responseTimeout time.Duration
 	writeFunction                        string
+	encoding                             charset.Encoding
 }
 
 // Values of the setting write_function.

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
@@ -77,6 +79,12 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 		}
 		return model.Errorf(model.KindInvalid, "the device refuses every register of the profile: %w%s", last, d.layout.hint)
 	}
+	isUndecodable := func(u devices.Update) bool {
+		return u.Quality == devices.QualityUndecodable && u.Value.Type() == model.TypeString
+	}
+	if slices.ContainsFunc(found, func(row []devices.Update) bool { return slices.ContainsFunc(row, isUndecodable) }) {
+		devices.ReportUndecodable(publish, "")
+	}
 	return d.publish(publish, found)
 }
 
@@ -129,7 +137,7 @@ func (d *device) collect(s *span, data []byte, now model.Time, found [][]devices
 			u.Variable += variablesOwn
 		}
 		if data != nil {
-			value, quality, err := p.value(s, data)
+			value, quality, err := p.value(s, data, d.client.encoding)
 			u.Value, u.Quality = value, quality
 			if err != nil {
 				u.Value = model.Value{}
@@ -141,7 +149,7 @@ func (d *device) collect(s *span, data []byte, now model.Time, found [][]devices
 }
 
 // value decodes the value from the data of its span.
-func (p *location) value(s *span, data []byte) (model.Value, model.Quality, error) {
+func (p *location) value(s *span, data []byte, encoding charset.Encoding) (model.Value, model.Quality, error) {
 	at := p.first - s.first
 	if s.area.bits {
 		return p.Convert(float64(data[at/8] >> (at % 8) & 1))
@@ -152,7 +160,8 @@ func (p *location) value(s *span, data []byte) (model.Value, model.Quality, erro
 	}
 	switch p.format.name {
 	case "string":
-		return model.String(text(arrange(raw, bytesOnly(p.order)))), model.QualityGood, nil
+		v, quality := text(arrange(raw, bytesOnly(p.order)), encoding)
+		return v, quality, nil
 	case "bit":
 		raw = arrange(raw, p.order)
 		return p.Convert(float64((int(raw[0])<<8 | int(raw[1])) >> p.bit & 1))

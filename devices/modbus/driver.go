@@ -94,11 +94,13 @@ var schema = &model.Schema{
 		{Setting: "unit", Basic: true, Min: "0", Max: "255"},
 		{Setting: "framing", Choices: []string{"tcp", "rtu"}},
 		{Setting: "write_function", Choices: []string{"auto", "single", "multiple"}},
+		devices.EncodingControl,
 	},
 	Settings: append([]model.Setting{
 		model.TextOption("address", model.Connects, "HOST or HOST:PORT. The default port is 502."),
 		model.Option("unit", model.Connects, model.Int64(1), "Unit identifier, 0 to 255. It selects a device behind a gateway; most other devices ignore it."),
 		model.TextOption("profile", model.Plain, "Device profile, which defines the registers and their meaning."),
+		devices.EncodingSetting,
 	}, connectionSettings...),
 	Variables: []model.Variable{
 		variableRequests:   {Name: "requests", Type: model.TypeInt64, Description: "Requests that were sent since the device was started."},

@@ -5,7 +5,10 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"unicode"
 
+	"banyan/devices"
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
@@ -136,23 +139,21 @@ func (f format) limits() (low, high float64) {
 }
 
 // text decodes a string from registers. It ends at the first zero byte and loses trailing spaces.
-// Bytes that are not printable ASCII become "?".
-func text(b []byte) string {
-	if end := slices.Index(b, 0); end >= 0 {
+// Control characters become "?".
+func text(b []byte, encoding charset.Encoding) (model.Value, model.Quality) {
+	if end := slices.Index(b, 0); end >= 0 && !strings.HasPrefix(encoding.Name(), "utf-16") {
 		b = b[:end]
 	}
-	return strings.TrimRight(strings.Map(func(r rune) rune {
-		if r < ' ' || r > '~' {
+	decoded, ok := charset.Decode(string(b), encoding)
+	decoded, _, _ = strings.Cut(decoded, "\x00")
+	v := model.String(strings.TrimRight(strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
 			return '?'
 		}
 		return r
-	}, latin(b)), " ")
-}
-
-func latin(b []byte) string {
-	runes := make([]rune, len(b))
-	for i, c := range b {
-		runes[i] = rune(c)
+	}, decoded), " "))
+	if !ok {
+		return v, devices.QualityUndecodable
 	}
-	return string(runes)
+	return v, model.QualityGood
 }

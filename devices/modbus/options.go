@@ -36,6 +36,9 @@ func parseOptions(s devices.Settings) (options, error) {
 	if o.endpoint, err = parseEndpoint(s); err != nil {
 		return o, err
 	}
+	if o.encoding, err = devices.EncodingOf(s); err != nil {
+		return o, err
+	}
 	for _, name := range []string{"connect_delay", "request_pause", "request_timeout"} {
 		if d := s[name].Duration(); d < 0 || d > maxDelay {
 			return o, devices.BadSetting(name, "%s is outside of 0 to %s", d, maxDelay)

@@ -13,3 +13,4 @@ write_function: auto
 check_unit: true
 check_transaction: true
 share_connection: true
+encoding: utf-8

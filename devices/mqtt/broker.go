@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
@@ -64,6 +65,7 @@ type broker struct {
 type message struct {
 	topic    string
 	payload  []byte
+	encoding charset.Encoding // of the payload, if that is text
 	retained bool
 	replayed bool // a bridge has sent it on connecting, so it may be old
 	at       model.Time

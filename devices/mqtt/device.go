@@ -10,15 +10,17 @@ import (
 
 	"banyan/devices"
 	"banyan/internal/command"
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
 // device receives messages from one broker.
 type device struct {
 	devices.FixedChecks
-	broker *broker
-	shape  *model.Schema
-	strict command.Strictness
+	broker   *broker
+	shape    *model.Schema
+	strict   command.Strictness
+	encoding charset.Encoding
 
 	messages, refused, leftOut atomic.Int64
 
@@ -123,7 +125,7 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 		connected: func(refused []string) {
 			d.mu.Lock()
 			defer d.mu.Unlock()
-			refusedFilters := displayText([]byte(strings.Join(refused, ", ")))
+			refusedFilters := displayText([]byte(strings.Join(refused, ", ")), charset.UTF8)
 			d.refusedFilters.Store(refusedFilters)
 			now := model.TimeOf(time.Now())
 			publish.Publish([]devices.Update{
@@ -150,6 +152,7 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 
 func (d *device) handle(publish devices.Publisher, m message) {
 	d.messages.Add(1)
+	m.encoding = d.encoding
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch d.view.handle(publish, m, d.sendBestEffort) {

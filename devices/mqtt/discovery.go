@@ -101,7 +101,7 @@ func (d *device) discover(plain *topics, s devices.Settings) error {
 		return nil
 	}
 	d.view = &discovery{wanted: plain.wanted, cfg: GatewayConfig{
-		Mapping: m, Send: sendNow, MaxDevices: plain.maxTopics, Strict: d.strict, OperateOutputs: s[SettingOperateOutputs].Bool(),
+		Mapping: m, Send: sendNow, MaxDevices: plain.maxTopics, Strict: d.strict, Encoding: d.encoding, OperateOutputs: s[SettingOperateOutputs].Bool(),
 	}}
 	d.broker.maxPayload = maxSparkplugPayload
 	return nil

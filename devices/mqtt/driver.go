@@ -74,6 +74,7 @@ var schema = &model.Schema{
 		{Setting: "max_topics", Min: "1", Max: "20000"},
 		{Setting: "mqtt_version", Choices: []string{"auto", "5", "3.1.1", "3.1"}},
 		command.StrictControl,
+		devices.EncodingControl,
 	},
 	Settings: slices.Concat([]model.Setting{
 		model.TextOption("url", model.DirectsSecrets, "The broker: mqtt://HOST:PORT, mqtts:// for TLS, ws:// or wss:// for WebSocket; the default ports are 1883, 8883, 80 and 443."),
@@ -94,6 +95,7 @@ var schema = &model.Schema{
 		model.Option(SettingIgnore, model.Plain, model.String(DefaultIgnored), "With discover: topic filters, separated by commas, whose messages get no context."),
 		model.Option(SettingOperateOutputs, model.Risk, model.Bool(false), "With discover: let the right operate set the outputs of Zigbee2MQTT, Tasmota and Shelly devices.").ForAdministrators(),
 		StrictSetting,
+		devices.EncodingSetting,
 	}, devices.ClientTLSSettings()),
 	Variables: []model.Variable{
 		variableConnected:      {Name: "connected", Type: model.TypeBool, Description: "Whether the device is connected to the broker and subscribed."},
@@ -124,6 +126,9 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 		return nil, err
 	}
 	made := &device{broker: b, shape: schema, strict: command.StrictnessOf(s[command.SettingStrict])}
+	if made.encoding, err = devices.EncodingOf(s); err != nil {
+		return nil, err
+	}
 	limit := s["max_topics"].Int64()
 	made.view, made.shape, err = d.viewOf(s, int(limit))
 	if _, ok := made.view.(*sparkplug); ok {

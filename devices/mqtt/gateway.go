@@ -9,6 +9,7 @@ import (
 
 	"banyan/devices"
 	"banyan/internal/command"
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
@@ -24,6 +25,8 @@ type GatewayConfig struct {
 	MaxDevices int
 	// Expire is how long a discovered value stays good without a new message; 0 is for ever.
 	Expire time.Duration
+	// Encoding is that of text payloads, except those of recognized firmware, which are UTF-8.
+	Encoding charset.Encoding
 	// Strict says which risky commands are refused.
 	Strict command.Strictness
 	// OperateOutputs lets users with the right "operate" set the outputs of recognized devices.

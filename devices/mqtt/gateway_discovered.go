@@ -96,7 +96,11 @@ func (d *discovered) handle(_ devices.Publisher, m message, _ func(outgoing)) ou
 		}
 	}
 
-	records, err := d.format.SplitDiscovered(&mapping.Content{Payload: m.payload, TooLarge: len(m.payload) > maxPayload})
+	content := &mapping.Content{Payload: m.payload, TooLarge: len(m.payload) > maxPayload}
+	if d.firmware == nil {
+		content.Encoding = m.encoding
+	}
+	records, err := d.format.SplitDiscovered(content)
 	if err != nil && len(records) == 0 {
 		d.markAll(&m, qualityUnreadable)
 	}
@@ -127,7 +131,7 @@ func (d *discovered) takeRecord(record *mapping.Content, m *message) outcome {
 	}
 
 	d.fields = appendFields(d.fields[:0], found)
-	result := d.convert()
+	result := max(d.convert(), m.unreadable(mapping.EncodingProblem(found)))
 	for _, i := range d.nesting.Displaced(found) {
 		if when.Withdraws(&d.last[i]) {
 			d.batch = append(d.batch, devices.Update{Variable: i, Quality: mapping.Unsupported})

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"banyan/devices"
 	"banyan/devices/internal/mapping"
 	"banyan/model"
 )
@@ -17,6 +18,8 @@ type jsonField struct {
 	whole   bool        // the payload is not an object
 	value   model.Value // no value for null
 	text    []byte      // the value as it was written
+
+	undecodable bool // see mapping.Field
 }
 
 var pointerUnescaper = strings.NewReplacer("~1", "/", "~0", "~")
@@ -25,7 +28,7 @@ var pointerUnescaper = strings.NewReplacer("~1", "/", "~0", "~")
 func appendFields(fields []jsonField, found []mapping.Field) []jsonField {
 	for _, f := range found {
 		pointer, isMember := strings.CutPrefix(f.Pointer, "/")
-		fields = append(fields, jsonField{pointer: []byte(pointer), whole: !isMember, value: asFloat(f.Value, f.Text), text: []byte(f.Text)})
+		fields = append(fields, jsonField{pointer: []byte(pointer), whole: !isMember, value: asFloat(f.Value, f.Text), text: []byte(f.Text), undecodable: f.Undecodable})
 	}
 	return fields
 }
@@ -55,6 +58,8 @@ func (f *jsonField) as(t model.Type) (model.Value, model.Quality) {
 	switch {
 	case v.IsNone():
 		return v, model.Quality{Level: model.Bad, Reason: model.ReasonUnsupported}
+	case f.undecodable && t == model.TypeString:
+		return v, devices.QualityUndecodable
 	case v.Type() == t:
 	case t == model.TypeString:
 		v = model.String(string(f.text))

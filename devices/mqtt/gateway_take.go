@@ -136,6 +136,7 @@ func (g *Gateway) dispatch(m *member, from *Sender, r *Route, msg message) (unst
 		m.setSender(from)
 	}
 
+	msg.encoding = g.cfg.Encoding
 	result := m.view.handle(m.to, msg, g.sendBestEffort)
 	var why error
 	if from != nil {

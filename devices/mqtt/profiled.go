@@ -100,7 +100,7 @@ func (r *row) publish(readings []devices.Update) {
 func (v *profiled) handle(publish devices.Publisher, m message, _ func(outgoing)) outcome {
 	v.handleAvailability(&m)
 	m.cached = m.cached || v.offline.Load()
-	content := &mapping.Content{Payload: m.payload, TooLarge: m.tooLarge()}
+	content := &mapping.Content{Payload: m.payload, Encoding: m.encoding, TooLarge: m.tooLarge()}
 	reader := v.readerOf(m.topic)
 	if reader == nil {
 		return v.takeObject(publish, content, m)

@@ -20,3 +20,4 @@ client_certificate: ""
 client_key: ""
 insecure_skip_verify: false
 legacy_tls: false
+encoding: utf-8

@@ -8,6 +8,8 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/internal/mapping"
+	"banyan/internal/text/charset"
+	"banyan/internal/text/clip"
 	"banyan/model"
 )
 
@@ -163,6 +165,9 @@ func (t *topics) handle(publish devices.Publisher, m message, _ func(outgoing)) 
 		}
 	}
 	last.last = readings(m)
+	if last.last[0].Quality != model.QualityGood && (&mapping.Content{Payload: m.payload, Encoding: m.encoding}).IsUndecodable() {
+		devices.ReportUndecodable(publish, m.topic)
+	}
 	if m.publish(at, last.last) != accepted || m.tooLarge() {
 		return refused
 	}
@@ -210,9 +215,9 @@ func (l *level) child(above devices.Publisher) (devices.Publisher, error) {
 }
 
 func readings(m message) []devices.Update {
-	text := devices.Update{Variable: topicText, Source: m.at, Value: model.String(displayText(m.payload))}
+	text := devices.Update{Variable: topicText, Source: m.at, Value: model.String(displayText(m.payload, m.encoding))}
 	number := devices.Update{Variable: topicNumber, Source: m.at, Quality: model.QualityNotRead}
-	plain, isText := (&mapping.Content{Payload: m.payload}).PlainText()
+	plain, isText := (&mapping.Content{Payload: m.payload, Encoding: m.encoding}).PlainText()
 	switch {
 	case m.tooLarge():
 		text.Value, text.Quality = model.Value{}, qualityUnreadable
@@ -227,15 +232,9 @@ func readings(m message) []devices.Update {
 }
 
 // displayText returns a payload as valid UTF-8, truncated to maxTextBytes.
-func displayText(payload []byte) string {
-	if len(payload) > maxTextBytes {
-		end := maxTextBytes
-		for end > 0 && !utf8.RuneStart(payload[end]) {
-			end--
-		}
-		payload = payload[:end]
-	}
-	return strings.ToValidUTF8(string(payload), "\uFFFD")
+func displayText(payload []byte, encoding charset.Encoding) string {
+	text, _ := charset.Decode(string(payload[:min(len(payload), maxTextBytes+utf8.UTFMax)]), encoding)
+	return clip.Prefix(text, maxTextBytes)
 }
 
 func (t *topics) write(at []string, _ string, _ int, _ model.Value) (setCommand, error) {

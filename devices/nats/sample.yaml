@@ -17,3 +17,4 @@ ca: ""
 certificate: ""
 key: ""
 shipper_formats: true
+encoding: utf-8

@@ -6,3 +6,4 @@ offline_after: 1h
 key_sha256: ""
 hours: ""
 timezone: UTC
+encoding: utf-8

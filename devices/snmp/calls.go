@@ -89,7 +89,7 @@ func (l *listing) collect(_ int, index string, r reading) bool {
 
 func (l *listing) add(o oid, r reading) {
 	const maxValueBytes = 4096 // bytes per value
-	text := decodeText(r.plain())
+	text := withoutControls(r.plain())
 	if len(text) > maxValueBytes {
 		text = clip.Prefix(text, maxValueBytes) + "..."
 	}

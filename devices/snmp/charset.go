@@ -2,46 +2,62 @@ package snmp
 
 import (
 	"strings"
-
-	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/htmlindex"
+	"sync/atomic"
 
 	"banyan/devices"
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
-// charset is the character encoding of a device's texts. The zero value reads UTF-8, and Latin-1
-// where a text is not valid UTF-8.
-type charset struct{ encoding encoding.Encoding }
-
-func parseCharset(name string) (charset, error) {
-	if name == "" || name == "auto" {
-		return charset{}, nil
-	}
-	e, err := htmlindex.Get(name)
-	if canonical, _ := htmlindex.Name(e); err != nil || canonical == "replacement" || strings.HasPrefix(canonical, "utf-16") {
-		return charset{}, devices.BadSetting("encoding", "%.40q is not supported: use auto, or a name like gbk, big5, shift_jis, euc-kr, windows-1251", name)
-	}
-	return charset{e}, nil
+// texts converts between a device's encoding and UTF-8. It is safe for concurrent use.
+type texts struct {
+	encoding    charset.Encoding
+	undecodable atomic.Bool // a text was not valid in the encoding since the last report
 }
 
-// decode converts a reading to UTF-8, if it has octets and its point is shown as text.
-func (c charset) decode(p *point, r reading) reading {
-	if c.encoding != nil && r.form == octets && p.as == asText {
-		if text, err := c.encoding.NewDecoder().String(r.text); err == nil {
-			r.text = text
-		}
+// converter turns a reading into a point's value.
+type converter func(*point, reading) (model.Value, model.Quality)
+
+// convert is point.convert after decoding. A text that cannot be decoded is uncertain.
+func (t *texts) convert(p *point, r reading) (model.Value, model.Quality) {
+	r, ok := t.decode(p, r)
+	v, q := p.convert(r)
+	if ok {
+		return v, q
 	}
-	return r
+
+	isBinary := strings.ContainsFunc(strings.TrimRight(r.text, "\x00"), isUnprintable) // no encoding would help
+	if !isBinary {
+		t.undecodable.Store(true)
+	}
+	return v, q.Worse(devices.QualityUndecodable)
+}
+
+// convertForCondition is convert for the conditions that select rows. They judge what can be read of a
+// text, so that no row disappears over its encoding.
+func (t *texts) convertForCondition(p *point, r reading) (model.Value, model.Quality) {
+	r, _ = t.decode(p, r)
+	return p.convert(r)
+}
+
+// decode converts octets to UTF-8 if their point shows them as text, or reads a quantity such as "21 °C".
+func (t *texts) decode(p *point, r reading) (_ reading, ok bool) {
+	isQuantity := p.declared.Type == model.TypeInt64 || p.declared.Type == model.TypeFloat64
+	isText := p.declared.Type == model.TypeString && p.as == asText
+	if r.form != octets || !isText && !isQuantity {
+		return r, true
+	}
+	r.text, ok = charset.Decode(r.text, t.encoding)
+	return r, ok
 }
 
 // encode converts a text to the device's encoding, for writing.
-func (c charset) encode(p *point, v model.Value) (model.Value, error) {
+func (t *texts) encode(p *point, v model.Value) (model.Value, error) {
 	writesText := v.Type() == model.TypeString && p.as == asText && p.set != "hex"
-	if c.encoding == nil || !writesText {
+	if t.encoding == charset.UTF8 || !writesText {
 		return v, nil
 	}
-	raw, err := c.encoding.NewEncoder().String(v.Text())
+	raw, err := t.encoding.Encode(v.Text())
 	if err != nil {
 		return v, model.Errorf(model.KindInvalid, "the text has characters that the device's encoding lacks")
 	}

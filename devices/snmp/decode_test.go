@@ -115,7 +115,7 @@ func TestOctets(t *testing.T) {
 		bad           bool
 	}{
 		{"plain", asAuto, "plain", false}, {"plain\x00\x00", asAuto, "plain", false}, {"\x00\x1b", asAuto, "001b", false}, {"caf\xe9", asAuto, "636166e9", false}, {"", asAuto, "", false},
-		{"caf\xe9", asText, "café", false}, {"a\x1b[31mb", asText, "a [31mb", false}, {"two\nlines", asText, "two\nlines", false}, {"\xff", asHex, "ff", false},
+		{"caf\xe9", asText, "caf\uFFFD", false}, {"a\x1b[31mb", asText, "a [31mb", false}, {"two\nlines", asText, "two\nlines", false}, {"\xff", asHex, "ff", false},
 		{"\x00\x1b\x2c\x00\x00\x01", asMAC, "00:1b:2c:00:00:01", false}, {"00:1B:2C:00:00:01", asMAC, "00:1b:2c:00:00:01", false}, {"", asMAC, "", false}, {strings.Repeat("x", 33), asMAC, "", true},
 		{"\x0a\x00\x00\x01", asIP, "10.0.0.1", false}, {"\x20\x01\x0d\xb8" + strings.Repeat("\x00", 11) + "\x01", asIP, "2001:db8::1", false}, {"\xfe\x80" + strings.Repeat("\x00", 13) + "\x01\x00\x00\x00\x02", asIP, "fe80::1%2", false},
 		{"abc", asIP, "", true}, {"\xc0\x01", asBits, "0 1 15", false}, {"", asBits, "", false}, {"\x00", asBits, "", false},

@@ -48,7 +48,7 @@ func (dr Driver) Open(settings devices.Settings) (devices.Device, error) {
 	if d.filter, err = parseFilter(settings["interfaces"].Text()); err != nil {
 		return nil, err
 	}
-	if d.charset, err = parseCharset(settings["encoding"].Text()); err != nil {
+	if d.texts.encoding, err = devices.EncodingOf(settings); err != nil {
 		return nil, err
 	}
 	if d.processes.names, err = devices.WatchedNames(settings, devices.SettingWatchProcesses); err != nil {
@@ -96,7 +96,7 @@ type device struct {
 	driver       Driver
 	session      *session
 	filter       filter
-	charset      charset
+	texts        texts
 	maxRows      int
 	fixedProfile bool // the settings name the profile
 
@@ -225,6 +225,9 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 		return err
 	}
 
+	if d.texts.undecodable.Swap(false) {
+		devices.ReportUndecodable(publish, "")
+	}
 	at := model.TimeOf(now.wall)
 	problemsUpdate := devices.Update{Variable: variableProblems, Value: model.String(joinProblems(slices.Concat(d.stallProblems(), d.pointProblems(p), problems))), Source: at}
 	publish.Publish(d.appendHealth([]devices.Update{problemsUpdate, d.actualInterval(ctx, at)}, p, at))
@@ -305,7 +308,7 @@ func (d *device) pointUpdates(p *plan, now *moment) []devices.Update {
 		} else if pt.compute != nil {
 			u.Value, u.Quality = pt.computed(d.current[:i])
 		} else {
-			u.Value, u.Quality = pt.convert(d.charset.decode(pt, r))
+			u.Value, u.Quality = d.texts.convert(pt, r)
 		}
 		d.current[i] = u
 		if pt.variable >= 0 && !pt.onNameplate {

@@ -200,10 +200,9 @@ func FuzzProfile(f *testing.F) {
 		if err != nil {
 			f.Fatal(err)
 		}
-		f.Add(source, "gbk")
+		f.Add(source)
 	}
-	f.Fuzz(func(t *testing.T, source []byte, encoding string) {
-		_, _ = parseCharset(encoding)
+	f.Fuzz(func(t *testing.T, source []byte) {
 		p, err := profiles.Parse("p.yaml", "p", source, map[string]profiles.Check{Kind: Check})
 		if err != nil {
 			return

@@ -15,10 +15,11 @@ import (
 // part is the physical or logical component behind a table row, such as a port or a fan. It keeps
 // its child context even when the device changes the row's index or name.
 type part struct {
-	index string // empty if unknown, as for most parts if the device restarted while the node was stopped
-	name  string // the name that the device reports
-	label string // the name, with the index appended if another row has the same name
-	row   *row   // nil for a part restored after a restart of the node
+	index  string // empty if unknown, as for most parts if the device restarted while the node was stopped
+	name   string // the name that the device reports
+	octets string // as in row; empty also if they are not known
+	label  string // the name, with the index appended if another row has the same name
+	row    *row   // nil for a part restored after a restart of the node
 
 	noted *notedRow // of a restored part, if the device has not restarted since
 	lost  time.Time // when the device stopped listing it; see missingParts
@@ -32,9 +33,10 @@ var indexSuffix = lazyregexp.New(`^(.+) \(([0-9.]+)\)$`)
 
 // notedRow is what is stored of a row beside its child context. A table's note has them by label.
 type notedRow struct {
-	Index string       `json:"index"`
-	Name  string       `json:"name,omitempty"` // if it is not the label
-	Flaps []model.Time `json:"flaps,omitempty"`
+	Index  string       `json:"index"`
+	Name   string       `json:"name,omitempty"` // if it is not the label
+	Octets []byte       `json:"octets,omitempty"`
+	Flaps  []model.Time `json:"flaps,omitempty"`
 }
 
 func (t *tableState) noteName() string { return "indexes of " + t.declared.Name }
@@ -48,7 +50,7 @@ func (t *tableState) noteRows(notes devices.Publisher) {
 	t.unnoted = false
 	rows := make(map[string]notedRow, len(t.parts))
 	for _, p := range t.parts {
-		noted := notedRow{Index: p.index, Flaps: p.row.flaps.changes}
+		noted := notedRow{Index: p.index, Octets: []byte(p.octets), Flaps: p.row.flaps.changes}
 		if p.name != p.label {
 			noted.Name = p.name
 		}
@@ -83,7 +85,7 @@ func (t *tableState) matchParts(d *device, to devices.Publisher) error {
 	var now []part
 	for _, w := range t.order {
 		if !w.hidden {
-			now = append(now, part{index: w.index, name: w.name, row: w})
+			now = append(now, part{index: w.index, name: w.name, octets: w.octets, row: w})
 		}
 	}
 	before := slices.Concat(t.parts, t.missing.parts)
@@ -95,11 +97,16 @@ func (t *tableState) matchParts(d *device, to devices.Publisher) error {
 		}
 		t.children, t.shown = children, true
 		var noted map[string]*notedRow
-		if t.clock.continued && t.clock.restarts == 0 {
-			devices.ReadNote(to, t.noteName(), &noted)
-		}
+		devices.ReadNote(to, t.noteName(), &noted)
 		for _, child := range stored {
-			before = append(before, storedPart(child, noted[child.Label]))
+			note, p := noted[child.Label], storedPart(child, nil)
+			if t.clock.continued && t.clock.restarts == 0 {
+				p = storedPart(child, note)
+			}
+			if note != nil {
+				p.octets = string(note.Octets)
+			}
+			before = append(before, p)
 		}
 	}
 
@@ -107,7 +114,7 @@ func (t *tableState) matchParts(d *device, to devices.Publisher) error {
 	m := matching{before: before, now: now, interfaces: t.isInterfaces, hardware: d.isHardware(t), restarted: restarted}
 	names := make(map[string]string, len(now))
 	taken := make(map[string]bool, len(now))
-	for i, was := range m.match() {
+	for i, was := range m.matchAcrossEncodings() {
 		p := &now[i]
 		suffix := " (" + p.index + ")"
 		// Keep an existing suffix: after a restart of the node, only it tells equal names apart.
@@ -149,7 +156,7 @@ func (t *tableState) sameParts() bool {
 		if w.hidden {
 			continue
 		}
-		if i == len(t.parts) || t.parts[i].row != w || t.parts[i].name != w.name {
+		if i == len(t.parts) || t.parts[i].row != w || t.parts[i].name != w.name || t.parts[i].octets != w.octets {
 			return false
 		}
 		i++
@@ -182,6 +189,7 @@ type matching struct {
 func (m *matching) match() []*part {
 	m.was, m.used = make([]*part, len(m.now)), map[*part]bool{}
 	indexAndStem := func(p *part) string { return joinKey(p.index, withoutStateWords(p.name)) }
+	m.pair(func(p *part) string { return p.octets }, nil) // names that cannot be decoded look alike
 	m.pair(func(p *part) string { return joinKey(p.index, p.name) }, nil)
 	if m.hardware && !m.restarted {
 		m.pair(indexAndStem, nil)

@@ -127,7 +127,7 @@ func (d *device) nameplate(ctx context.Context, p *plan) (batch []devices.Update
 			}
 		}
 		text := &point{object: &object{as: asText}, declared: &profiles.Point{Type: model.TypeString}}
-		if v, q := text.convert(d.charset.decode(text, d.plate.chassis[plate.field])); setIfMeaningful(u, v, q) {
+		if v, q := d.texts.convert(text, d.plate.chassis[plate.field]); setIfMeaningful(u, v, q) {
 			continue
 		}
 		for _, n := range plate.lastResort {

@@ -17,7 +17,7 @@ import (
 // The display formats of octet strings, as written under the key as in a profile.
 const (
 	asAuto = ""     // text where it is text, else hexadecimal
-	asText = "text" // always text; bytes that are not UTF-8 are taken as Latin-1
+	asText = "text" // always text, in the device's encoding
 	asHex  = "hex"  // 0a1b2c
 	asMAC  = "mac"  // 00:1b:2c:...
 	asIP   = "ip"   // an IPv4 or IPv6 address of 4, 16 or (with a zone) 8 or 20 octets
@@ -59,7 +59,7 @@ func isText(s string) bool {
 func show(raw, as string) (string, bool) {
 	switch as {
 	case asText:
-		return decodeText(strings.TrimRight(raw, "\x00")), true
+		return withoutControls(strings.TrimRight(raw, "\x00")), true
 	case asHex:
 		return hex.EncodeToString([]byte(raw)), true
 	case asMAC:
@@ -75,16 +75,9 @@ func show(raw, as string) (string, bool) {
 	return showOctets(raw), true
 }
 
-// decodeText decodes text as UTF-8 if it is valid, and otherwise as Latin-1. Control characters become
-// spaces, so that a device cannot send escape sequences to a terminal.
-func decodeText(raw string) string {
-	if !utf8.ValidString(raw) {
-		runes := make([]rune, len(raw))
-		for i := range len(raw) {
-			runes[i] = rune(raw[i])
-		}
-		raw = string(runes)
-	}
+// withoutControls turns control characters into spaces, so that a device cannot send escape sequences
+// to a terminal.
+func withoutControls(raw string) string {
 	return strings.Map(func(r rune) rune {
 		if isUnprintable(r) {
 			return ' '

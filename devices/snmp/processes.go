@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"banyan/devices"
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
@@ -40,8 +41,11 @@ func (d *device) pollProcesses(ctx context.Context, publish devices.Publisher, k
 		quality = qualityFailed // an agent always lists at least itself, so an empty list is a failure too
 	}
 	running := make([]string, 0, len(found.values))
+	undecodable := false
 	for _, r := range found.values {
-		name, _ := show(r.text, asText)
+		name, ok := charset.Decode(r.text, d.texts.encoding)
+		undecodable = undecodable || !ok
+		name, _ = show(name, asText)
 		running = append(running, name)
 	}
 	if p.rows == nil {
@@ -56,6 +60,10 @@ func (d *device) pollProcesses(ctx context.Context, publish devices.Publisher, k
 		u := devices.Update{Quality: quality, Source: model.TimeOf(d.session.now())}
 		if quality == model.QualityGood {
 			u.Value = model.Int64(devices.CountProcesses(p.names[i], running))
+		}
+		if undecodable && !isASCII(p.names[i]) && u.Value.Int64() == 0 { // it may be one of those
+			u.Value, u.Quality = model.Value{}, qualityFailed
+			d.texts.undecodable.Store(true)
 		}
 		child.Publish([]devices.Update{u})
 	}

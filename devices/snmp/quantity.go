@@ -23,7 +23,7 @@ var unitPrefixes = map[string]int{"µ": -6, "u": -6, "m": -3, "k": 3, "K": 3, "M
 // parseQuantity reads a number that an agent sends as text. If the text has the wanted unit with
 // another SI prefix, or is in Fahrenheit where °C is wanted, the number is converted.
 func parseQuantity(text, want string) (float64, bool) {
-	parts := quantity.FindStringSubmatch(strings.TrimSpace(decodeText(strings.TrimRight(text, "\x00"))))
+	parts := quantity.FindStringSubmatch(strings.TrimSpace(withoutControls(strings.TrimRight(text, "\x00"))))
 	if parts == nil || grouped.MatchString(parts[1]) || strings.HasPrefix(parts[0], "0x") {
 		return 0, false
 	}

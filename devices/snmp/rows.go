@@ -27,6 +27,7 @@ type row struct {
 	cached        []reading  // its cached static cells; see staticCache
 	cachedAt      model.Time // when those were read; 0 if none are cached
 	name          string     // the name that the device reports
+	octets        string     // the bytes of that name before decoding, unless they are ASCII
 	label         string     // the name, made unique; set while the row is shown
 	gone          string     // its name, if the device no longer lists it and its index is synthetic; see vanishing
 	size          float64    // the value of its column called size, for size_in; 0 if that is not good
@@ -95,7 +96,7 @@ func (t *tableState) nameRows(d *device) {
 			name = t.nameOf(d, w, column)
 		}
 		if t.guard.empty() || w.gone != "" {
-			w.hidden = t.isInterfaces && !d.filter.shows(name)
+			w.hidden = t.isInterfaces && !d.filter.shows(w.nameForFilter(name))
 		} else if w.hidden = t.excludes(d, w); w.hidden {
 			continue
 		}
@@ -139,14 +140,21 @@ func (t *tableState) nameOf(d *device, w *row, column int) string {
 	label := ""
 	if column >= 0 {
 		p := &t.points[column]
-		v, quality := t.value(d, w, p)
+		raw := ""
+		v, quality := t.value(d, w, p, func(p *point, r reading) (model.Value, model.Quality) {
+			if r.form == octets && !isASCII(r.text) {
+				raw = r.text
+			}
+			return d.texts.convertForCondition(p, r)
+		})
 		if w.name != "" {
 			unreadable := quality == qualityFailed || len(p.from) > 0 && t.cells(w)[p.from[0]].form == broken
 			if unreadable {
 				return w.name
 			}
 		}
-		label = strings.TrimSpace(decodeText(v.String()))
+		w.octets = raw
+		label = strings.TrimSpace(withoutControls(v.String()))
 		if v.IsNone() {
 			label = ""
 		}

@@ -14,6 +14,6 @@ max_rows: 1000
 max_oids: 32
 max_repetitions: 24
 retries: 2
-encoding: auto
+encoding: utf-8
 watch_processes: ""
 watch_services: ""

@@ -51,7 +51,7 @@ var base = &model.Schema{
 		{Setting: "max_oids", Min: "1", Max: "128"},
 		{Setting: "max_repetitions", Min: "0", Max: "200"},
 		{Setting: "retries", Min: "0", Max: "10"},
-		{Setting: "encoding", Choices: []string{"auto", "gbk", "shift_jis", "windows-1251"}, Open: true},
+		devices.EncodingControl,
 	},
 	Settings: []model.Setting{
 		model.TextOption("address", model.DirectsSecrets, "Host or host:port of the agent. The default port is 161. Write an IPv6 address with a port as [address]:port."),
@@ -69,7 +69,7 @@ var base = &model.Schema{
 		model.Option("max_oids", model.Plain, model.Int64(defaultOIDs), "Maximum number of objects per request, 1 to 128. Bulk responses carry up to twice as many. Requests shrink automatically if the device requires it."),
 		model.Option("max_repetitions", model.Plain, model.Int64(defaultRepetitions), "Maximum number of rows per GETBULK request, 0 to 200. Use 0 for devices that do not support GETBULK."),
 		model.Option("retries", model.Connects, model.Int64(2), "Number of times an unanswered request is resent, 0 to 10. All attempts share the remaining timeout."),
-		model.Option("encoding", model.Plain, model.String("auto"), "Character encoding of the device's texts, like gbk, shift_jis or windows-1251; auto reads UTF-8, else Latin-1."),
+		devices.EncodingSetting,
 		devices.WatchProcessesSetting,
 		model.Option("watch_services", model.Plain, model.String(""), "Comma-separated display names of up to 100 Windows services that must be running, besides the well-known ones."),
 	},

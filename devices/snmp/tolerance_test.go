@@ -287,7 +287,7 @@ func TestEncoding(t *testing.T) {
 
 func TestQuantities(t *testing.T) {
 	for _, c := range []struct{ text, unit, want string }{ // want is empty where the text is no number
-		{"41 degree Celsius", "°C", "41"}, {"0.52 A", "", "0.52"}, {"0,52A", "A", "0.52"}, {"-3.5\xb0C\x00", "°C", "-3.5"}, {" 1e3 ", "", "1000"},
+		{"41 degree Celsius", "°C", "41"}, {"0.52 A", "", "0.52"}, {"0,52A", "A", "0.52"}, {"-3.5°C\x00", "°C", "-3.5"}, {" 1e3 ", "", "1000"},
 		{"41 C/105 F", "°C", "41"}, {"104 F", "°C", "40"}, {"520 mA", "A", "0.52"}, {"1.5 kW", "W", "1500"}, {"900 W", "kW", "0.9"},
 		{"37%", "%", "37"}, {"2400 RPM", "rpm", "2400"}, {"5 m/s", "", "5"}, {"39.50 degrees Celsius (NORMAL)", "°C", "39.5"},
 		{"1,234 W", "W", ""}, {"3 days 4 hours", "", ""}, {"1.2.3", "", ""}, {"12:30", "", ""}, {"0xff", "", ""}, {"N/A", "", ""}, {"inf", "", ""},

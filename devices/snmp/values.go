@@ -32,7 +32,7 @@ func (t *tableState) batch(d *device, w *row) []devices.Update {
 		} else if p.compute != nil {
 			u.Value, u.Quality = p.computed(batch)
 		} else {
-			u.Value, u.Quality = t.value(d, w, p)
+			u.Value, u.Quality = t.value(d, w, p, d.texts.convert)
 		}
 		if p.declared.Name == "size" {
 			w.size = goodNumber(u)
@@ -67,7 +67,7 @@ func (t *tableState) checkDiscontinuity(w *row, cells []reading) {
 }
 
 // value returns the value of a row's variable, unless the column's conditions exclude this row.
-func (t *tableState) value(d *device, w *row, p *point) (model.Value, model.Quality) {
+func (t *tableState) value(d *device, w *row, p *point, convert converter) (model.Value, model.Quality) {
 	if !p.guard.empty() {
 		if admitted, known := p.guard.admits(t.getter(d, w)); !known {
 			return model.Value{}, qualityFailed
@@ -75,17 +75,19 @@ func (t *tableState) value(d *device, w *row, p *point) (model.Value, model.Qual
 			return model.Value{}, qualityUnsupported
 		}
 	}
-	return t.unguarded(d, w, p)
+	return t.unguarded(d, w, p, convert)
 }
 
 // getter gives conditions the values of a row, before any condition is applied to them.
 func (t *tableState) getter(d *device, w *row) getter {
-	return func(r ref) (model.Value, model.Quality) { return t.unguarded(d, w, &t.points[r.column]) }
+	return func(r ref) (model.Value, model.Quality) {
+		return t.unguarded(d, w, &t.points[r.column], d.texts.convertForCondition)
+	}
 }
 
 // unguarded returns a value without applying conditions. It comes from the row's own column, its
 // index, or a column of another table.
-func (t *tableState) unguarded(d *device, w *row, p *point) (model.Value, model.Quality) {
+func (t *tableState) unguarded(d *device, w *row, p *point, convert converter) (model.Value, model.Quality) {
 	switch {
 	case w.gone != "":
 		return t.vanishedValue(w, p)
@@ -94,7 +96,7 @@ func (t *tableState) unguarded(d *device, w *row, p *point) (model.Value, model.
 		if err != nil {
 			return model.Value{}, qualityFailed
 		}
-		return p.convert(d.charset.decode(p, parts[p.part].value))
+		return convert(p, parts[p.part].value)
 	case p.lookup >= 0:
 		key, ok := t.lookupKey(w, p)
 		if !ok {
@@ -107,7 +109,7 @@ func (t *tableState) unguarded(d *device, w *row, p *point) (model.Value, model.
 		if !found {
 			r = d.lookups[p.oids[0]][""]
 		}
-		return p.convert(d.charset.decode(p, p.preprocess(r)))
+		return convert(p, p.preprocess(r))
 	}
 	cells := t.cells(w)
 	r, _ := p.firstUseful(cells)
@@ -117,7 +119,7 @@ func (t *tableState) unguarded(d *device, w *row, p *point) (model.Value, model.
 	if p.decimals >= 0 || p.siScale >= 0 {
 		return p.sensor(r, cells, t.points)
 	}
-	return p.convert(d.charset.decode(p, r))
+	return convert(p, r)
 }
 
 // lookupKey returns the index by which a row finds its entry in another table.

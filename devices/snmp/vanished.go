@@ -61,9 +61,10 @@ func checkVanished(t *profiles.Table, parsed *table, keys *tableKeys) {
 
 // expectedRows lists, by name, the rows that a table with vanishing should have.
 type expectedRows struct {
-	seen   map[string]time.Time // when the device last listed each
-	named  []string             // the rows that the settings name
-	listed int                  // how many rows the device listed in the last complete reading
+	seen    map[string]time.Time // when the device last listed each
+	decoded map[string]string    // the names from before the start, by their octets
+	named   []string             // the rows that the settings name
+	listed  int                  // how many rows the device listed in the last complete reading
 }
 
 // restoreExpected initializes expectedRows with the children from before a restart of the node.
@@ -77,11 +78,15 @@ func (t *tableState) restoreExpected(d *device, publish devices.Publisher) error
 		if err != nil {
 			return err
 		}
+		var noted map[string]notedRow
+		devices.ReadNote(publish, t.noteName(), &noted)
+		t.expected.decoded = map[string]string{}
 		for _, child := range devices.StoredChildren(folder) {
 			name := child.Label
 			if !t.vanishing.indexed {
 				name = storedPart(child, nil).name
 			}
+			t.expected.decoded[string(noted[child.Label].Octets)] = name
 			// A label that is not ASCII may have been converted from what the index has.
 			converted := t.vanishing.indexed && strings.ContainsFunc(name, func(r rune) bool { return r > '~' })
 			if t.expects(name) && !converted {
@@ -110,6 +115,12 @@ func (t *tableState) addVanished(d *device) {
 	for _, w := range t.rows {
 		if label, listed := t.listedAs(d, w); listed {
 			there[strings.ToLower(label)] = true
+			if w.octets != "" && !t.vanishing.indexed { // it is not missing under a name from another encoding
+				for _, earlier := range []string{formerName(w.octets), t.expected.decoded[w.octets]} {
+					there[strings.ToLower(earlier)] = true
+					delete(t.expected.seen, earlier)
+				}
+			}
 			if t.expects(label) {
 				t.expected.seen[label] = now
 			}

@@ -77,7 +77,7 @@ func (d *device) write(ctx context.Context, p *point, suffix string, value model
 	if p.set != "" {
 		as = setForms[p.set]
 	}
-	encoded, err := d.charset.encode(p, value)
+	encoded, err := d.texts.encode(p, value)
 	if err != nil {
 		return err
 	}
@@ -89,7 +89,7 @@ func (d *device) write(ctx context.Context, p *point, suffix string, value model
 		return err
 	}
 
-	before, _ := p.convert(d.charset.decode(p, answers[at]))
+	before, _ := d.texts.convert(p, answers[at])
 	seen, err := d.readBack(ctx, p, &v, before, publish)
 	switch {
 	case err != nil:
@@ -111,10 +111,10 @@ func (d *device) readBack(ctx context.Context, p *point, sent *gosnmp.SnmpPDU, b
 	if err := d.session.get(ctx, []oid{oid(sent.Name)}, answer); err != nil {
 		return mapping.NotRead(err), err
 	}
-	shown, quality := p.convert(d.charset.decode(p, answer[0]))
+	shown, quality := d.texts.convert(p, answer[0])
 	publish.Publish([]devices.Update{{Variable: p.variable, Value: shown, Quality: quality, Source: model.TimeOf(time.Now())}})
 
-	wanted, _ := p.convert(d.charset.decode(p, read(sent))) // rounded and spelled as the device would show it
+	wanted, _ := d.texts.convert(p, read(sent)) // rounded and spelled as the device would show it
 	return mapping.Observe(shown.Equal(wanted), before, shown, quality), nil
 }
 

@@ -53,7 +53,7 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if r.severities, err = severitiesOf(s["severity"].Text()); err != nil {
 		return nil, err
 	}
-	if r.charset, err = charsetOf(s["encoding"].Text()); err != nil {
+	if r.encodings, err = devices.SenderEncodingsOf(s); err != nil {
 		return nil, err
 	}
 	id, err := hex.DecodeString(strings.TrimPrefix(s["engine_id"].Text(), "0x"))

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
@@ -54,12 +55,14 @@ func (r *receiver) eventOf(n *notification, from origin) (e model.Event, ok bool
 	if from.context != "" {
 		add("context_name", model.String(from.context))
 	}
-	if sender := from.sender.String(); sender != e.Source {
+	sender := from.sender.String()
+	if sender != e.Source {
 		add("network.peer.address", model.String(sender))
 	}
 	r.text = append(r.text[:0], trap.name...)
+	encoding := r.encodings.Of(e.Source, sender)
 	for i := range n.varbinds {
-		if ok = r.addVariable(&e, &n.varbinds[i], i); !ok {
+		if ok = r.addVariable(&e, &n.varbinds[i], i, encoding); !ok {
 			return e, false
 		}
 	}
@@ -88,13 +91,17 @@ func (r *receiver) addBareNames(e *model.Event, n *notification) {
 }
 
 // addVariable adds a variable to an event's fields and to the text of its message.
-func (r *receiver) addVariable(e *model.Event, v *varbind, at int) bool {
+func (r *receiver) addVariable(e *model.Event, v *varbind, at int, encoding charset.Encoding) bool {
 	l, ok := r.names.label(v.oid)
 	if !ok || at >= maxVariables {
 		return ok
 	}
 	if v.tag == tagOctets {
-		v = &varbind{oid: v.oid, tag: v.tag, octets: asText(v.octets, l.object, r.charset)}
+		octets, decodable := asText(v.octets, l.object, encoding)
+		v = &varbind{oid: v.oid, tag: v.tag, octets: octets}
+		if !decodable {
+			r.undecodable = e.Source
+		}
 	}
 	field := l.field
 	for i := range e.Fields {

@@ -3,8 +3,7 @@ package snmptrap
 import (
 	"net/netip"
 
-	"golang.org/x/text/encoding"
-
+	"banyan/devices"
 	"banyan/model"
 )
 
@@ -33,8 +32,10 @@ type receiver struct {
 	engine       *engine
 	severities   severities
 	names        *names
-	charset      encoding.Encoding // encoding of text values; nil to detect it
+	encodings    devices.SenderEncodings
 	duplicates   duplicateFilter
+
+	undecodable string // the source of the last trap with text that could not be decoded, until it is reported
 
 	notification notification // reused
 	text         []byte       // reused

@@ -12,4 +12,5 @@ users: |
 engine_id: ""
 mibs: mibs
 severity: "notice, upsTrapOnBattery=error"
-encoding: auto
+encoding: utf-8
+sender_encodings: "192.0.2.7=windows-1252"

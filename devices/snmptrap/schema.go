@@ -1,6 +1,9 @@
 package snmptrap
 
-import "banyan/model"
+import (
+	"banyan/devices"
+	"banyan/model"
+)
 
 // Kind is the driver's kind.
 const Kind = "snmptrap"
@@ -32,7 +35,7 @@ var schema = &model.Schema{
 		{Setting: "priv_protocol", Choices: []string{"none", "des", "aes", "aes192", "aes256", "aes192c", "aes256c"}},
 		{Setting: "users", Syntax: model.SyntaxLines},
 		{Setting: "severity", Choices: model.SeverityNames(), Open: true},
-		{Setting: "encoding", Choices: []string{"auto", "gbk", "shift_jis", "windows-1251"}, Open: true},
+		devices.EncodingControl,
 	},
 	Settings: []model.Setting{
 		model.Option("listen", model.Plain, model.String(":162"), "UDP address to listen on: HOST:PORT, or :PORT for all addresses of this machine."),
@@ -52,7 +55,8 @@ var schema = &model.Schema{
 		{Name: "mibs", Means: model.Plain, Type: model.TypeString, Default: model.String(defaultFolder), Local: true, Right: model.RightConfigure,
 			Description: "Folder of MIB modules in the node's directory, used to name traps and their variables. Empty for none."},
 		model.Option("severity", model.Plain, model.String("notice"), "Default severity of traps, and overrides by trap name or OID: \"notice, upsTrapOnBattery=error\"."),
-		model.Option("encoding", model.Plain, model.String("auto"), "Character encoding of texts in traps, like gbk, shift_jis or windows-1251; auto reads UTF-8, else Latin-1."),
+		devices.EncodingSetting,
+		devices.SenderEncodingsSetting,
 	},
 	Variables: []model.Variable{
 		variableAddress:      {Name: "address", Type: model.TypeString, Description: "Address on which the receiver listens."},

@@ -132,6 +132,10 @@ type answer struct {
 
 func (d *device) processBatch(ctx context.Context, publish devices.Publisher, s *socket, received []datagram) {
 	events, answers := d.decode(s, received)
+	if r := d.receiver; r.undecodable != "" {
+		devices.ReportUndecodable(publish, r.undecodable)
+		r.undecodable = ""
+	}
 	devices.Prompt(publish, changedAgents(events))
 	if len(events) > 0 && !d.record(ctx, publish, events) {
 		return

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"banyan/devices"
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
@@ -21,11 +22,13 @@ func TestTexts(t *testing.T) {
 	for _, c := range []struct{ encoding, oid, octets, want string }{ // want is empty where the octets stay bytes
 		{"auto", ifDescr, "eth0\x00", "eth0"},
 		{"auto", ifDescr, "e\x00\x00\x00", "e"},
-		{"auto", ifDescr, "B\xfcro", "Büro"},
+		{"auto", ifDescr, "B\xfcro", "B\uFFFDro"},
+		{"latin1", ifDescr, "B\xfcro", "Büro"},
 		{"auto", ifDescr, "Büro\x00", "Büro"},
 		{"auto", unknown, "overheat\x00", "overheat"},
 		{"auto", unknown, "OK\x00", "OK"},
-		{"auto", unknown, "K\xfcche:40\xb0C", "Küche:40°C"},
+		{"auto", unknown, "K\xfcche:40\xb0C", "K\uFFFDche:40\uFFFDC"},
+		{"latin1", unknown, "K\xfcche:40\xb0C", "Küche:40°C"},
 		{"auto", unknown, "AB\x00\x00", ""},
 		{"auto", unknown, "\x00\x00", ""},
 		{"auto", unknown, "\xc0\xa8AB", ""},
@@ -46,14 +49,24 @@ func TestTexts(t *testing.T) {
 	}
 }
 
+func TestEncodingOfEachSender(t *testing.T) {
+	r := receiverWith(t, "testdata", "any_community", true, "sender_encodings", "198.51.100.1=latin1")
+	for _, c := range []struct{ sender, want, reported string }{{"198.51.100.1", "=Büro", ""}, {"198.51.100.2", "=B\uFFFDro", "198.51.100.2"}} {
+		e := r.handle(from(c.sender, trapWith("1.3.6.1.2.1.2.2.1.2.3", "B\xfcro"))).event
+		if !strings.HasSuffix(e.Message, c.want) || r.undecodable != c.reported || !bytes.Contains(e.Raw, []byte("B\xfcro")) {
+			t.Errorf("%s: %q, reported for %q", c.sender, e.Message, r.undecodable)
+		}
+	}
+}
+
 // FuzzText: octets become printable text or stay as they are.
 func FuzzText(f *testing.F) {
 	f.Add([]byte("K\xfcche\x00"), "255a", "auto")
 	f.Add([]byte("\xbb\xfa\xb7\xbf"), "", "gbk")
 	f.Fuzz(func(t *testing.T, octets []byte, hint, name string) {
-		charset, _ := charsetOf(name)
+		encoding, _ := charset.Named(name)
 		before := bytes.Clone(octets)
-		if got := asText(octets, &object{hint: hint}, charset); !bytes.Equal(octets, before) || !bytes.Equal(got, before) && !printable(got) {
+		if got, _ := asText(octets, &object{hint: hint}, encoding); !bytes.Equal(octets, before) || !bytes.Equal(got, before) && !printable(got) {
 			t.Errorf("%q became %q", before, got)
 		}
 	})

@@ -34,6 +34,8 @@ type counts struct {
 	received, stored, unparsed, split, lost, refused atomic.Int64
 	unknownTime, unknownEncoding, expired            atomic.Int64
 
+	undecodable atomic.Pointer[string] // the sender of the last such message, until it is reported
+
 	listenErr atomic.Pointer[error] // why it cannot listen; nil, or a pointer to nil, if it can
 	storeErr  atomic.Pointer[error] // why the last events were not stored; nil, or a pointer to nil, if they were
 }
@@ -70,6 +72,9 @@ func (d *device) report(publish devices.Publisher) {
 		updates[i] = devices.Update{Variable: i, Value: model.Int64(v), Source: now}
 	}
 	publish.Publish(updates[:])
+	if sender := d.counts.undecodable.Swap(nil); sender != nil {
+		devices.ReportUndecodable(publish, *sender)
+	}
 }
 
 // Stream listens and records until ctx ends.
@@ -135,7 +140,7 @@ func (d *device) run(ctx context.Context, open sockets, publish devices.Publishe
 		close(ended)
 	}()
 
-	parser := Parser{Zone: d.options.zone, charset: d.options.charset, unescape: d.options.unescape, counts: &d.counts}
+	parser := Parser{Zone: d.options.zone, encodings: &d.options.encodings, unescape: d.options.unescape, counts: &d.counts}
 	r := recorder{parser: parser, counts: &d.counts, publish: publish, report: d.report}
 	r.run(storeCtx, datagrams, streams, ended)
 	d.report(publish) // includes the losses at shutdown

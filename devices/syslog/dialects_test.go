@@ -6,7 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"banyan/internal/text/dialect"
+	"banyan/devices"
+	"banyan/devices/devicetest"
+	"banyan/model"
 )
 
 // dialectMessages arrive on 15 January 2026 at a listener whose timezone is America/New_York. want is
@@ -41,7 +43,7 @@ var dialectMessages = []struct{ sent, want string }{
 	{`<30>device="SFW" date=2026-01-15 time=14:10:01 timezone="CET"`, `13:10:01||||device="SFW" date=2026-01-15 time=14:10:01 timezone="CET"`},
 	{`<30>device_name="SFW" timestamp="2026-01-15T14:10:01+0100"`, `13:10:01||||device_name="SFW" timestamp="2026-01-15T14:10:01+0100"`},
 	{`<134>id=firewall time="2026-01-15 13:10:01 UTC"`, `13:10:01||||id=firewall time="2026-01-15 13:10:01 UTC"`},
-	{"<13>Jan 15 13:10:01 h app: \x1b[31mSt\xf6rung\x1b[0m", "18:10:01|h|app||Störung"},
+	{"<13>Jan 15 13:10:01 h app: \x1b[31mSt\xf6rung\x1b[0m", "18:10:01|h|app||St\uFFFDrung"},
 }
 
 func newYork(t *testing.T) (*time.Location, time.Time) {
@@ -81,15 +83,37 @@ func TestDialectsDoNotAllocate(t *testing.T) {
 	}
 }
 
-func TestEncodingSetting(t *testing.T) {
-	gbk, err := dialect.CharsetNamed("gbk")
+func TestEncodingOfEachSender(t *testing.T) {
+	encodings, err := devices.SenderEncodingsOf(devices.Settings{
+		"encoding": model.String("auto"), "sender_encodings": model.String("192.0.2.7=gbk, 10.1.0.0/16 = windows-1251,\nPLC=latin1, 2001:db8::/32=gbk,"),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := Parser{Zone: time.UTC, charset: gbk, counts: &counts{}}
-	for _, text := range []string{"\xb4\xed\xce\xf3", "错误"} {
-		if e, _ := p.Parse([]byte("<13>app: "+text), sender, seen); e.Message != "错误" || p.counts.unknownEncoding.Load() != 0 {
-			t.Errorf("%q became %q", text, e.Message)
+	for _, c := range []struct{ from, sent, want, reported string }{
+		{"192.0.2.7", "<13>app: \xb4\xed\xce\xf3", "错误", ""},
+		{"2001:db8::1", "<13>app: \xb4\xed\xce\xf3", "错误", ""},
+		{"192.0.2.7", "<13>1 - host app - - - \uFEFF错误", "错误", ""},
+		{"10.1.2.3", "<13>app: \xe4\xe0", "да", ""},
+		{"192.0.2.8", "<13>1 - 10.1.2.3 app - - - \xe4\xe0", "да", ""},
+		{"192.0.2.8", "<13>1 - plc app - - - B\xfcro", "Büro", ""},
+		{"192.0.2.8", "<13>app: Büro", "Büro", ""},
+		{"192.0.2.8", "<13>app: B\xfcro", "B\uFFFDro", "192.0.2.8"},
+		{"192.0.2.8", "<13>1 - ups app - - - " + strings.Repeat("\xfc", maxMessage), strings.Repeat("\uFFFD", maxDecoded/3), "ups"},
+	} {
+		d := &device{}
+		e, _ := Parser{Zone: time.UTC, encodings: &encodings, counts: &d.counts}.Parse([]byte(c.sent), c.from, seen)
+		r := devicetest.NewRecorder(schema)
+		d.report(r)
+		reported := strings.Join(r.TakeUndecodable(), " ")
+		if e.Message != c.want || string(e.Raw) != c.sent || reported != c.reported || e.Validate() != nil {
+			t.Errorf("%.40q from %s became %.40q, reported for %q: %v", c.sent, c.from, e.Message, reported, e.Validate())
+		}
+	}
+
+	for _, list := range []string{"gbk", "host=", "=gbk", "host=klingon", "10.1.0.0/33=gbk", "host=utf-16", strings.Repeat("host=gbk,", 101)} {
+		if _, err := (Driver{}).Open(devices.Settings{"udp": model.String("127.0.0.1:514"), "sender_encodings": model.String(list)}); err == nil {
+			t.Errorf("%.40q is accepted", list)
 		}
 	}
 }

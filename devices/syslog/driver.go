@@ -7,7 +7,6 @@ import (
 
 	"banyan/devices"
 	"banyan/internal/net/capool"
-	"banyan/internal/text/dialect"
 	"banyan/internal/text/shipper"
 	"banyan/model"
 )
@@ -61,7 +60,7 @@ var schema = &model.Schema{
 		{Setting: "client_ca", Syntax: model.SyntaxLines},
 		{Setting: "max_message", Min: "480", Max: "65536", Unit: "bytes"},
 		{Setting: "timezone", Syntax: model.SyntaxTimeZone},
-		{Setting: "encoding", Choices: []string{"auto", "gbk", "shift_jis", "windows-1251"}, Open: true},
+		devices.EncodingControl,
 	},
 	Settings: []model.Setting{
 		model.Option("udp", model.Plain, model.String(""), "Address and port for messages over UDP, like 0.0.0.0:514, or [::]:514 for IPv6 as well; empty for none."),
@@ -72,7 +71,8 @@ var schema = &model.Schema{
 		model.Option("client_ca", model.Safeguard, model.String(""), "CA certificates, as PEM text. If set, TLS senders must present a certificate signed by one of them."),
 		model.Option("max_message", model.Plain, model.Int64(8192), "Maximum message size per event, 480 to 65536 bytes. Longer messages are split into several events."),
 		model.Option("timezone", model.Plain, model.String(""), "Time zone for timestamps that have none, like Europe/Berlin or UTC. Empty uses the machine's."),
-		model.Option("encoding", model.Plain, model.String("auto"), "Character encoding of messages that are not UTF-8, like windows-1251, shift_jis or gbk. auto detects Windows-1252."),
+		devices.EncodingSetting,
+		devices.SenderEncodingsSetting,
 		shipper.Setting("Whether the line breaks and tabs that rsyslog forwards as #012 and #011 are restored."),
 	},
 	Variables: []model.Variable{
@@ -101,7 +101,7 @@ type options struct {
 	tlsConfig     *tls.Config
 	maxSize       int // maximum bytes of a message per event
 	zone          *time.Location
-	charset       dialect.Charset
+	encodings     devices.SenderEncodings
 	unescape      bool                                       // see Parser
 	listen        func(address string) (net.Listener, error) // see Driver
 }
@@ -133,10 +133,10 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if o.zone, err = zoneOf(s["timezone"].Text()); err != nil {
 		return nil, err
 	}
-	if o.charset, err = dialect.CharsetNamed(s["encoding"].Text()); err != nil {
-		return nil, devices.BadSetting("encoding", "%v", err)
+	if o.encodings, err = devices.SenderEncodingsOf(s); err != nil {
+		return nil, err
 	}
-	if name := o.charset.Name(); name == dialect.UTF16LE || name == dialect.UTF16BE {
+	if o.encodings.HasUTF16() {
 		return nil, devices.BadSetting("encoding", "syslog cannot be sent in UTF-16")
 	}
 	if o.tlsConfig, err = d.tlsConfig(s); err != nil {

@@ -118,7 +118,7 @@ func FuzzParse(f *testing.F) {
 		if !understood && len(e.Fields) > 1 {
 			t.Errorf("%q is not understood, and has fields: %v", sent, e.Fields)
 		}
-		later := p.continuation(&e, sent)
+		later := p.continuation(&e, sent, "")
 		if err := later.Validate(); err != nil {
 			t.Fatal(err)
 		}

@@ -59,7 +59,7 @@ func (r *record) wants() string {
 	if !r.at.IsZero() {
 		at = r.at.UTC().Format(time.RFC3339Nano)
 	}
-	return strings.ToValidUTF8(fmt.Sprintf("%s|%s|%s|%s|%s", at, source, severity, strings.Join(fields, "; "), r.message), "\uFFFD")
+	return strings.ToValidUTF8(fmt.Sprintf("%s|%s|%s|%s|%s", at, source, severity, strings.Join(fields, "; "), string([]rune(r.message))), "\uFFFD")
 }
 
 // generator draws messages that are seen at a certain time.

@@ -63,7 +63,7 @@ func differs(m *library.Base, r *record, year bool) string {
 	}
 	for _, c := range []struct{ name, got, want string }{
 		{"the host", said(m.Hostname), r.host}, {"the application", said(m.Appname), r.app}, {"the process", said(m.ProcID), r.proc},
-		{"the kind of message", said(m.MsgID), r.id}, {"the message", strings.TrimPrefix(said(m.Message), byteOrderMark), r.message}, {"the priority", fmt.Sprint(*m.Priority), fmt.Sprint(r.priority)},
+		{"the kind of message", said(m.MsgID), r.id}, {"the message", strings.TrimPrefix(said(m.Message), "\uFEFF"), r.message}, {"the priority", fmt.Sprint(*m.Priority), fmt.Sprint(r.priority)},
 	} {
 		if c.got != c.want {
 			return fmt.Sprintf("%s is %q", c.name, c.got)

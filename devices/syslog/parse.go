@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"strings"
 	"time"
-	"unicode/utf8"
 
+	"banyan/devices"
+	"banyan/internal/text/charset"
+	"banyan/internal/text/clip"
 	"banyan/internal/text/dialect"
 	"banyan/model"
 )
@@ -24,6 +26,9 @@ const (
 	headerFields = 5 // the number of fields above
 )
 
+// maxDecoded keeps a decoded message, together with its raw bytes, within the size of an event.
+const maxDecoded = 160 << 10
+
 // facilities are the syslog.conf names of the facilities in RFC 5424, section 6.2.1.
 var facilities = func() (values []model.Value) {
 	for name := range strings.FieldsSeq("kern user mail daemon auth syslog lpr news uucp cron authpriv ftp ntp audit alert clock " +
@@ -37,9 +42,9 @@ var facilities = func() (values []model.Value) {
 type Parser struct {
 	Zone *time.Location // for timestamps without a zone
 
-	charset  dialect.Charset // the zero value detects the encoding
-	unescape bool            // restores what rsyslog has escaped
-	counts   *counts         // counts what could not be interpreted; may be nil
+	encodings *devices.SenderEncodings // nil for UTF-8
+	unescape  bool                     // restores what rsyslog has escaped
+	counts    *counts                  // counts what could not be interpreted; may be nil
 }
 
 // Parse converts one message to an event, without retaining its bytes. from is the event's source
@@ -81,7 +86,11 @@ func (p Parser) parse(message []byte, from string, now time.Time, memory *scratc
 	if structured != "" {
 		e.Fields, body = memory.appendStructured(e.Fields, structured)
 	}
-	if e.Message = p.readable(body); e.Message != whole {
+	e.Message = p.readable(body, e.Source, from)
+	if structured != "" {
+		e.Message = strings.TrimPrefix(e.Message, " ") // rsyslog forwards the space that follows a tag
+	}
+	if e.Message != whole {
 		e.Raw = message
 	}
 	return e, understood
@@ -89,14 +98,18 @@ func (p Parser) parse(message []byte, from string, now time.Time, memory *scratc
 
 // readable returns a text as UTF-8, without a byte order mark or colour codes. It copies only if it
 // has to.
-func (p Parser) readable(text string) string {
-	charset := p.charset
-	if charset.Name() != "" && utf8.ValidString(text) {
-		charset = dialect.Charset{} // one listener serves many senders, and other encodings are rarely valid UTF-8
+func (p Parser) readable(text, source, from string) string {
+	encoding := charset.UTF8
+	if p.encodings != nil {
+		encoding = p.encodings.Of(source, from)
 	}
-	text, sure := charset.Decode(strings.TrimPrefix(text, byteOrderMark))
-	if !sure && p.counts != nil {
+	text, ok := charset.Decode(text, encoding)
+	if !ok && p.counts != nil {
 		p.counts.unknownEncoding.Add(1)
+		p.counts.undecodable.Store(new(strings.Clone(source)))
+	}
+	if len(text) > maxDecoded {
+		text = clip.Prefix(text, maxDecoded)
 	}
 	if p.unescape {
 		text = dialect.UnescapeRsyslog(text)
@@ -106,9 +119,9 @@ func (p Parser) readable(text string) string {
 
 // continuation returns the event for a later piece of a split message. It has the first piece's header,
 // without structured data.
-func (p Parser) continuation(first *model.Event, piece []byte) model.Event {
+func (p Parser) continuation(first *model.Event, piece []byte, from string) model.Event {
 	e := *first
-	e.Message, e.Raw = p.readable(string(piece)), nil
+	e.Message, e.Raw = p.readable(string(piece), e.Source, from), nil
 	if e.Message != string(piece) {
 		e.Raw = bytes.Clone(piece)
 	}

@@ -96,11 +96,11 @@ func (r *recorder) add(ctx context.Context, d delivery) {
 }
 
 func (r *recorder) event(m *message) model.Event {
-	if m.split != nil && m.split.first != nil {
-		return r.parser.continuation(m.split.first, m.text)
-	}
 	if m.from != r.from {
 		r.from, r.address = m.from, m.from.String()
+	}
+	if m.split != nil && m.split.first != nil {
+		return r.parser.continuation(m.split.first, m.text, r.address)
 	}
 	e, understood := r.parser.parse(m.text, r.address, r.now, &r.scratch)
 	if !understood {

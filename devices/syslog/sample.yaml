@@ -7,5 +7,6 @@ key: ""
 client_ca: ""
 max_message: 8192
 timezone: UTC
-encoding: auto
+encoding: utf-8
+sender_encodings: "192.0.2.7=windows-1252"
 shipper_formats: true

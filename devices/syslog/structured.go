@@ -11,8 +11,6 @@ import (
 // Further ones remain in the raw message.
 const maxStructured = 128
 
-const byteOrderMark = "\uFEFF"
-
 // appendStructured parses STRUCTURED-DATA and MSG of RFC 5424, sections 6.3 and 6.4. Anything that
 // is not valid structured data belongs to the message, because some devices omit it and others
 // write their own bracketed lists.
@@ -29,8 +27,7 @@ func (s *scratch) appendStructured(fields []model.Argument, text string) (_ []mo
 			break
 		}
 	}
-	rest = strings.TrimPrefix(strings.TrimPrefix(rest, " "), byteOrderMark)
-	return fields, strings.TrimPrefix(rest, " ") // rsyslog forwards the space that follows a tag
+	return fields, strings.TrimPrefix(rest, " ")
 }
 
 // appendElement parses one SD-ELEMENT after its opening bracket. Fields from index own on come from

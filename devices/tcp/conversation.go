@@ -16,6 +16,7 @@ import (
 
 	"banyan/devices"
 	"banyan/internal/net/egress"
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
@@ -185,7 +186,8 @@ func (c *conversation) matchReceived(arrived time.Time) bool {
 	if !c.options.expects() {
 		return true
 	}
-	c.checked, c.matches = true, c.options.isMatch(c.text)
+	text, _ := c.decoded()
+	c.checked, c.matches = true, c.options.isMatch(text)
 	return c.matches
 }
 
@@ -222,9 +224,23 @@ func isTimeout(err error) bool {
 	return errors.As(err, &timeout) && timeout.Timeout()
 }
 
-// banner returns the start of the received data as text, with dots for unprintable bytes.
-func (c *conversation) banner() string {
-	text := strings.TrimRight(strings.ToValidUTF8(string(c.text[:min(len(c.text), maxBanner)]), "."), "\r\n")
+// decoded returns the response as text, or unchanged if it is binary. undecodable means that it is text
+// in another encoding.
+func (c *conversation) decoded() (text []byte, undecodable bool) {
+	const telnetCommand = 0xff // with the next byte it can look like a byte order mark
+	isControl := func(r rune) bool { return r < '\t' }
+	isBinary := bytes.ContainsFunc(c.text, isControl) || bytes.IndexByte(c.text, telnetCommand) == 0
+	if isBinary && c.options.encoding == charset.UTF8 {
+		return c.text, false
+	}
+	text, ok := charset.Decode(c.text, c.options.encoding)
+	isCutOff := bytes.Index(text, []byte("\uFFFD")) == len(text)-len("\uFFFD") // the rest of its last character was not read
+	return text, !ok && !isBinary && !isCutOff
+}
+
+// banner returns the start of a response, with dots for unprintable bytes.
+func banner(response []byte) string {
+	text := strings.TrimRight(strings.ToValidUTF8(string(response[:min(len(response), maxBanner)]), "."), "\r\n")
 	return strings.Map(func(r rune) rune {
 		control := r < ' ' || r == 0x7f
 		if control && r != '\n' && r != '\t' {

@@ -13,3 +13,4 @@ server_name: ""
 insecure_skip_verify: false
 legacy_tls: false
 starttls: ""
+encoding: utf-8

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"banyan/devices"
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
@@ -45,6 +46,7 @@ var schema = &model.Schema{
 		{Setting: "wanted", Choices: []string{"open", "closed"}},
 		{Setting: "send", Syntax: model.SyntaxLines},
 		{Setting: "expect_pattern", Syntax: model.SyntaxCode},
+		devices.EncodingControl,
 	},
 	Settings: slices.Concat([]model.Setting{
 		model.Option("address", model.Connects, model.String(""), "Host and port to connect to, like 192.0.2.1:25 or mail.example.org:25."),
@@ -56,6 +58,7 @@ var schema = &model.Schema{
 		model.Option("read_banner", model.Plain, model.Bool(false), "Require the server to send something, even if expect and expect_pattern are empty."),
 	}, devices.CertificateSettings(), []model.Setting{
 		model.Option("starttls", model.Connects|model.Safeguard, model.String(""), "Protocol in which to ask for TLS after connecting: "+startTLSProtocols+". Empty for none."),
+		devices.EncodingSetting,
 	}),
 	Variables: slices.Concat([]model.Variable{
 		variableOpen: {Name: "open", Type: model.TypeBool,
@@ -77,7 +80,8 @@ type options struct {
 	tls           bool
 	startTLS      string // a key of upgrades, or empty
 	verification  devices.Verification
-	send          string
+	encoding      charset.Encoding
+	send          string // in that encoding
 	expect        string
 	pattern       *regexp.Regexp // nil for none
 	wantsResponse bool           // a response is expected
@@ -94,6 +98,12 @@ func parse(s devices.Settings) (options, error) {
 	}
 	if o.verification, err = devices.NewVerification(s); err != nil {
 		return o, err
+	}
+	if o.encoding, err = devices.EncodingOf(s); err != nil {
+		return o, err
+	}
+	if o.send, err = o.encoding.Encode(o.send); err != nil {
+		return o, devices.BadSetting("send", "it has characters that %s lacks", o.encoding.Name())
 	}
 	if text := s["expect_pattern"].Text(); text != "" {
 		if len(text) > maxText {

@@ -58,6 +58,9 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 		return ctx.Err()
 	}
 	publish.Publish(c.updates(err == nil))
+	if _, undecodable := c.decoded(); undecodable {
+		devices.ReportUndecodable(publish, "")
+	}
 	return err
 }
 
@@ -134,7 +137,11 @@ func (c *conversation) updates(all bool) []devices.Update {
 	add(variableServerAddress, c.server != "", model.String(c.server))
 	add(variableTLSTime, c.secured, model.Duration(c.tlsTime))
 	add(variableResponseTime, c.received, model.Duration(c.responseTime))
-	add(variableBanner, c.received, model.String(c.banner()))
+	text, undecodable := c.decoded()
+	add(variableBanner, c.received, model.String(banner(text)))
+	if undecodable && c.received {
+		batch[len(batch)-1].Quality = devices.QualityUndecodable
+	}
 	add(variableMatches, c.checked, model.Bool(c.matches))
 	if all || c.certificate.Leaf != nil {
 		batch = append(batch, devices.CertificateUpdates(firstCertificate, c.certificate, now)...)

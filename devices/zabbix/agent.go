@@ -16,6 +16,7 @@ import (
 
 	"banyan/devices"
 	"banyan/internal/net/egress"
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
@@ -42,6 +43,7 @@ var errNoReply = errors.New("the agent closed the connection without a reply: ch
 
 // agent sends requests to one agent.
 type agent struct {
+	encoding charset.Encoding // of its replies
 	address  string
 	tls      *tls.Config // nil for plain TCP
 	commands []string    // the keys that may run commands

@@ -108,6 +108,9 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	resume()
 	publish.Publish(append(own, devices.Update{Variable: variableProblems, Value: model.String(r.problemText()), Source: now()}))
 	d.counters = r.after
+	if r.undecodable {
+		devices.ReportUndecodable(publish, "")
+	}
 	return nil
 }
 

@@ -66,6 +66,7 @@ var schema = &model.Schema{
 		{Setting: "max_rows", Min: "1", Max: "10000"},
 		{Setting: "allowed_commands", Syntax: model.SyntaxLines},
 		{Setting: "secret_macros", Syntax: model.SyntaxLines},
+		devices.EncodingControl,
 	},
 	Settings: slices.Concat([]model.Setting{
 		model.TextOption("address", model.DirectsSecrets, "Host of the agent, with its port if that is not 10050."),
@@ -80,6 +81,8 @@ var schema = &model.Schema{
 		model.Option(devices.SettingServerSubject, model.DirectsSecrets, model.String(""), "Subject to verify in the agent's certificate instead of a name, such as CN=web1,O=Example."),
 	}, devices.ClientTLSSettings(), []model.Setting{
 		model.SecretOption(settingSecrets, "Values for the profile's secret macros, one {$NAME}=VALUE per line."),
+		// Secret macros are not recognized in a reply that is decoded wrongly.
+		model.Option(devices.EncodingSetting.Name, model.DirectsSecrets, devices.EncodingSetting.Default, devices.EncodingSetting.Description),
 	}),
 	Variables: []model.Variable{
 		variableProblems: {Name: "problems", Type: model.TypeString, Description: "Keys that gave no value in the last poll, and why."},
@@ -113,6 +116,9 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	}
 	dev := &device{agent: agent{address: endpoint.String()}, host: endpoint.Host, maxRows: int(s["max_rows"].Int64()), processRows: devices.ProcessRows()}
 	if dev.agent.commands, err = allowedCommands(s[settingCommands].Text(), endpoint); err != nil {
+		return nil, err
+	}
+	if dev.agent.encoding, err = devices.EncodingOf(s); err != nil {
 		return nil, err
 	}
 	if dev.secrets, err = parseSecrets(s[settingSecrets].Text()); err != nil {

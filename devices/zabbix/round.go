@@ -9,6 +9,7 @@ import (
 	"unicode"
 
 	"banyan/devices"
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
@@ -25,6 +26,7 @@ type round struct {
 	bytes         int
 	before, after map[string]counter
 	failed        error // the agent has stopped answering, and no more is requested
+	undecodable   bool  // a reply was not valid in the encoding
 	problems      []string
 	causes        [][2]string // the key and the error of each problem
 	moreProblems  int
@@ -70,6 +72,8 @@ func (r *round) get(ctx context.Context, key string) *reply {
 	resume := devices.PaceOf(ctx).Pause() // a slow key must not end the poll
 	got.text, got.err = r.agent.get(request, key)
 	got.at = time.Now()
+	text, ok := charset.Decode(got.text, r.agent.encoding)
+	got.text, r.undecodable = text, r.undecodable || !ok
 	resume()
 	if refused := (*refusal)(nil); got.err != nil && !errors.As(got.err, &refused) {
 		r.failed = r.ping(ctx)

@@ -14,3 +14,4 @@ client_key: ""
 insecure_skip_verify: false
 legacy_tls: false
 secret_macros: ""
+encoding: utf-8

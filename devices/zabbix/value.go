@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"banyan/devices"
 	"banyan/devices/profiles"
@@ -49,6 +50,9 @@ func (r *round) value(ctx context.Context, p *profiles.Point, macros map[string]
 		u.Value, u.Quality, err = r.rate(p, row+"\x00"+p.Name, text, got.at)
 	case p.Type == model.TypeString && p.Values == nil:
 		u.Value, u.Quality, err = parseValue(p, r.redact(what, text))
+		if r.undecodable && strings.ContainsRune(text, utf8.RuneError) {
+			u.Quality = devices.QualityUndecodable
+		}
 	default:
 		u.Value, u.Quality, err = parseValue(p, text)
 	}
@@ -117,7 +121,7 @@ func (r *round) selected(it *item, reply string, macros map[string]string) (stri
 // parseValue converts a text to the type of a point.
 func parseValue(p *profiles.Point, text string) (model.Value, model.Quality, error) {
 	if p.Type == model.TypeString && p.Values == nil {
-		return model.String(strings.ToValidUTF8(strings.TrimRight(text, "\r\n"), "\uFFFD")), model.QualityGood, nil
+		return model.String(strings.TrimRight(text, "\r\n")), model.QualityGood, nil
 	}
 	text = strings.TrimSpace(text)
 	if whole, err := strconv.ParseInt(text, 10, 64); err == nil && p.Type == model.TypeTime {

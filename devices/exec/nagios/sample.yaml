@@ -7,3 +7,4 @@ arguments: |
   --authorization=$LOGIN$
 environment: HOSTADDRESS=192.0.2.10
 secret_environment: LOGIN=monitor:change-me
+encoding: utf-8

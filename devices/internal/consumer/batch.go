@@ -33,6 +33,8 @@ type Batch struct {
 	bytes   int
 	counts  counts
 	inDoubt bool
+
+	undecodable *string // the source of the last record with text that could not be decoded, or nil
 }
 
 // NewBatch returns an empty batch.
@@ -113,6 +115,10 @@ func (b *Batch) Store(ctx context.Context, mark any) error {
 	}
 
 	b.device.count(b.counts)
+	if b.undecodable != nil {
+		devices.ReportUndecodable(b.to, *b.undecodable)
+		b.undecodable = nil
+	}
 	clear(b.events)
 	b.events = b.events[:0]
 	b.bytes = 0

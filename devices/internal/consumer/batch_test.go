@@ -53,7 +53,7 @@ func TestFormatsAreDetected(t *testing.T) {
 		"[INFO] up\r\n":      "message: [INFO] up",
 		"{main} up":          "message: {main} up",
 		"<html>":             "message: <html>",
-		"caf\xe9 open":       "message: café open",
+		"caf\xe9 open":       "message: caf\uFFFD open",
 		"\x1b[31mred\x1b[0m": "message: red",
 		"<13>up":             "syslog: <13>up",
 		"\uFEFF [ { \"a":     "quarantined: it cannot be decoded: bad JSON",

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 	"unsafe"
 
+	"banyan/internal/text/charset"
 	"banyan/internal/text/dialect"
 	"banyan/model"
 )
@@ -41,11 +41,13 @@ var errBinary = errors.New("it is not text")
 
 // decode returns a record's events. The next call overwrites the slice.
 func (b *Batch) decode(r *Record) ([]model.Event, error) {
-	text := strings.TrimRight(unsafe.String(unsafe.SliceData(r.Value), len(r.Value)), "\r\n")
-	if text == "" {
+	raw := unsafe.String(unsafe.SliceData(r.Value), len(r.Value))
+	text, decodable := charset.Decode(raw, b.device.encoding)
+	converted := text != raw
+	if text = strings.TrimRight(text, "\r\n"); text == "" {
 		return nil, nil
 	}
-	events, err := b.parse(text, r)
+	events, err := b.parse(text, converted, r)
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +55,7 @@ func (b *Batch) decode(r *Record) ([]model.Event, error) {
 	size := 0
 	for i := range events {
 		r.complete(&events[i])
-		if err := r.fit(&events[i]); err != nil {
+		if err := r.fit(&events[i], decodable); err != nil {
 			return nil, err
 		}
 		size += events[i].Size()
@@ -61,10 +63,14 @@ func (b *Batch) decode(r *Record) ([]model.Event, error) {
 			return nil, errors.New("its events have more than 4 MiB")
 		}
 	}
+	if !decodable && len(events) > 0 {
+		b.undecodable = new(strings.Clone(events[0].Source))
+	}
 	return events, nil
 }
 
-func (b *Batch) parse(text string, r *Record) ([]model.Event, error) {
+// parse reads a record's text. converted says that decoding has changed its bytes.
+func (b *Batch) parse(text string, converted bool, r *Record) ([]model.Event, error) {
 	format := b.device.format
 	if format == formatAuto {
 		format = formatOf(text)
@@ -72,24 +78,30 @@ func (b *Batch) parse(text string, r *Record) ([]model.Event, error) {
 
 	switch {
 	case format == formatJSON:
-		return b.parseJSON(strings.TrimRight(text, "\x00"), r)
-	case isBinary(text):
+		return b.parseJSON(strings.TrimRight(text, "\x00"), converted, r)
+	case isBinary(text, converted):
 		return nil, errBinary
 	case format == formatSyslog:
 		sent := r.Time
 		if timeOf(sent) == 0 {
 			sent = time.Now()
 		}
-		b.single[0] = b.device.formats.Syslog(r.Value, b.device.zone, sent)
+		line := r.Value
+		if converted {
+			line = []byte(text)
+		}
+		b.single[0] = b.device.formats.Syslog(line, b.device.zone, sent)
 		if b.device.shipperFormats {
 			unescape(&b.single[0], r)
 		}
 	default:
-		readable, _ := dialect.Charset{}.Decode(text)
-		b.single[0] = model.Event{Name: eventMessage, Severity: model.SeverityInfo, Message: dialect.Plain(readable)}
+		b.single[0] = model.Event{Name: eventMessage, Severity: model.SeverityInfo, Message: dialect.Plain(text)}
 		if b.single[0].Message != text {
 			b.single[0].Raw = r.Value
 		}
+	}
+	if converted {
+		b.single[0].Raw = r.Value
 	}
 	return b.single[:], nil
 }
@@ -110,7 +122,7 @@ func formatOf(text string) string {
 		}
 	}
 
-	rest := strings.TrimSpace(strings.TrimPrefix(text, "\uFEFF"))
+	rest := strings.TrimSpace(text)
 	rest, isObject := strings.CutPrefix(strings.TrimSpace(strings.TrimPrefix(rest, "[")), "{")
 	if isObject && strings.HasPrefix(strings.TrimSpace(rest), `"`) {
 		return formatJSON
@@ -120,9 +132,9 @@ func formatOf(text string) string {
 
 // isBinary distinguishes Avro, protobuf and compressed data from text in a legacy encoding. It ignores one
 // trailing NUL, which some senders add to text.
-func isBinary(text string) bool {
+func isBinary(text string, converted bool) bool {
 	text = strings.TrimSuffix(text, "\x00")
-	if utf8.ValidString(text) {
+	if !converted {
 		return strings.IndexByte(text, 0) >= 0
 	}
 	return strings.ContainsFunc(text, func(r rune) bool { return r < '\t' })

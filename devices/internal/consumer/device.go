@@ -10,6 +10,7 @@ import (
 	"banyan/devices"
 	"banyan/internal/invalid"
 	"banyan/internal/schedule"
+	"banyan/internal/text/charset"
 	"banyan/internal/text/shipper"
 	"banyan/model"
 )
@@ -20,9 +21,10 @@ type Device struct {
 	StartNow bool // a new group skips the records that exist
 	Metadata bool // whether each Record should have Fields
 
-	formats Formats
-	format  string
-	zone    *time.Location
+	formats  Formats
+	format   string
+	zone     *time.Location
+	encoding charset.Encoding
 
 	shipperFormats bool
 
@@ -54,6 +56,9 @@ func Open(s devices.Settings, formats Formats) (*Device, error) {
 	}
 
 	var err error
+	if d.encoding, err = devices.EncodingOf(s); err != nil {
+		return nil, err
+	}
 	if d.zone, err = schedule.ParseZone(s["timezone"].Text()); err != nil {
 		return nil, invalid.In("timezone", err)
 	}

@@ -6,7 +6,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"banyan/internal/text/clip"
 	"banyan/internal/text/dialect"
@@ -18,22 +17,21 @@ const headroom = 16 << 10
 
 var escapes = regexp.MustCompile(`(\\u[0-9a-fA-F]{4}|\\.)+`)
 
-// parseJSON parses a JSON record, after converting any legacy encoding. If the record is a single object
-// without a message, its JSON text becomes the message.
-func (b *Batch) parseJSON(text string, r *Record) ([]model.Event, error) {
-	readable, _ := dialect.Charset{}.Decode(text)
-	events, err := b.json(readable)
+// parseJSON parses a JSON record. If the record is a single object without a message, its JSON
+// text becomes the message.
+func (b *Batch) parseJSON(text string, converted bool, r *Record) ([]model.Event, error) {
+	events, err := b.json(text)
 	if err != nil || len(events) == 0 {
 		return nil, err
 	}
 
 	first := &events[0]
-	if readable != text {
+	if converted {
 		first.Raw = r.Value
 	}
 	available := model.MaxEventBytes - headroom - first.Size()
 	if len(events) == 1 && first.Message == "" && available > 0 {
-		first.Message = searchable(readable, available)
+		first.Message = searchable(text, available)
 	}
 	return events, nil
 }
@@ -54,7 +52,7 @@ func searchable(text string, limit int) string {
 
 // fit validates an event of the record. If the event is too large, fit first drops the fields that repeat
 // its message, and then its raw bytes.
-func (r *Record) fit(e *model.Event) error {
+func (r *Record) fit(e *model.Event, decodable bool) error {
 	if e.Size() <= model.MaxEventBytes {
 		return e.Validate()
 	}
@@ -63,8 +61,8 @@ func (r *Record) fit(e *model.Event) error {
 		return f.Value.Type() == model.TypeString && f.Value.Text() == e.Message
 	})
 	if e.Size() > model.MaxEventBytes && len(e.Raw) > 0 {
-		if !isReadable(e.Raw) {
-			return fmt.Errorf("it has %d bytes in an unknown encoding, too many to store beside their text", len(r.Value))
+		if !decodable {
+			return fmt.Errorf("it has %d bytes in an unknown encoding, too many to store beside their text: check the setting encoding", len(r.Value))
 		}
 		e.Fields = append(slices.Clip(e.Fields), model.Argument{Name: "raw_omitted", Value: model.Bool(true)})
 		e.Raw = nil
@@ -73,10 +71,4 @@ func (r *Record) fit(e *model.Event) error {
 		return fmt.Errorf("it has %d bytes, and an event with its fields may have %d", len(r.Value), model.MaxEventBytes)
 	}
 	return e.Validate()
-}
-
-// isReadable reports whether decoding keeps every character.
-func isReadable(raw []byte) bool {
-	text, sure := dialect.Charset{}.Decode(string(raw))
-	return sure || !strings.ContainsRune(text, utf8.RuneError)
 }

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"banyan/devices/devicetest"
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
@@ -34,7 +36,7 @@ func TestMessagesCanBeSearched(t *testing.T) {
 	long := strings.Repeat("x", 75_000)
 	for _, c := range []struct{ value, start, raw string }{
 		{`{"a":"b\tc\u00e9\\n"}`, "{\"a\":\"b\tcé\\n\"}", ""},
-		{"{\"a\":\"caf\xe9\"}", `{"a":"café"}`, "{\"a\":\"caf\xe9\"}"},
+		{"{\"a\":\"caf\xe9\"}", "{\"a\":\"caf\uFFFD\"}", "{\"a\":\"caf\xe9\"}"},
 		{`{"a":"` + long + `"}`, `{"a":"` + long + `"}`, ""},
 		{`{"a":"` + long + long + `"}`, `{"a":"` + long, ""},
 		{"<13>" + long + long, long + long, ""},
@@ -53,6 +55,24 @@ func TestTrueSizesAreReported(t *testing.T) {
 	} {
 		if _, err := decodeOne(value); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}
+
+func TestEncoding(t *testing.T) {
+	for _, c := range [][3]string{{"", "B\xfcro\n", "B\uFFFDro"}, {"latin1", "B\xfcro\n", "Büro"}, {"utf-16be", "\x00B\x00\xfc\x00\n", "Bü"}} {
+		d := &Device{format: formatAuto, formats: Formats{JSON: func() func(string) ([]model.Event, error) { return nil }}}
+		d.encoding, _ = charset.Named(c[0])
+		r := devicetest.NewRecorder(&model.Schema{})
+		b := d.NewBatch(r)
+		if err := b.Add(&Record{Value: []byte(c[1]), Source: "plc"}); err != nil {
+			t.Fatal(err)
+		}
+		if err := b.Store(t.Context(), nil); err != nil {
+			t.Fatal(err)
+		}
+		if e, reports := r.Events()[0], r.TakeUndecodable(); e.Message != c[2] || string(e.Raw) != c[1] || (len(reports) == 1) != (c[0] == "") {
+			t.Errorf("%q: %q, raw %q, reported for %q", c, e.Message, e.Raw, reports)
 		}
 	}
 }

@@ -1,6 +1,9 @@
 package consumer
 
-import "banyan/model"
+import (
+	"banyan/devices"
+	"banyan/model"
+)
 
 // Form describes the settings that all consumers of streams have.
 var Form = model.Form{
@@ -10,6 +13,7 @@ var Form = model.Form{
 	{Setting: "username", Basic: true},
 	{Setting: "password", Basic: true},
 	{Setting: "format", Choices: []string{"auto", "json", "syslog", "text"}},
+	devices.EncodingControl,
 	{Setting: "timezone", Syntax: model.SyntaxTimeZone},
 	{Setting: "certificate", Syntax: model.SyntaxLines},
 	{Setting: "key", Syntax: model.SyntaxLines},

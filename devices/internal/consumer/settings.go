@@ -25,6 +25,7 @@ var Settings = []model.Setting{
 	model.Option("ca", model.DirectsSecrets, model.String(""), "CA certificates in PEM to trust instead of the system's."),
 	model.Option("certificate", model.Connects, model.String(""), "A client certificate in PEM."),
 	model.SecretOption("key", "The client certificate's private key in PEM."),
+	devices.EncodingSetting,
 	shipper.Setting("Whether the JSON keys of journald, syslog-ng and other log shippers, and rsyslog's escapes such as #012, are interpreted."),
 }
 

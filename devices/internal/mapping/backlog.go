@@ -25,7 +25,7 @@ func jsonValues(c *Content) (values []*Content, err error) {
 	bracketed := !c.Opaque && strings.IndexAny(text, "{[") == 0
 	switch {
 	case !bracketed && !isText:
-		return nil, errBinary
+		return nil, c.notText()
 	case !bracketed:
 		return nil, errNotJSON
 	}

@@ -154,7 +154,7 @@ func (v *View) discover(publish devices.Publisher, m Message, now model.Time) er
 	}
 
 	b := batch{to: to, group: g, m: &m, now: now}
-	problem = cmp.Or(problem, g.read(&b, fields, v.stretched(m.when.At, v.staleAfter)))
+	problem = cmp.Or(problem, EncodingProblem(fields), g.read(&b, fields, v.stretched(m.when.At, v.staleAfter)))
 	if g.schema != before { // a new schema drops the old values, so publish them all
 		b.live = slices.DeleteFunc(slices.Clone(g.last), func(u devices.Update) bool { return u.Source == 0 })
 	}
@@ -219,6 +219,8 @@ func (f *Field) as(typ model.Type) (model.Value, model.Quality) {
 	switch {
 	case value.IsNone():
 		return value, Unsupported
+	case f.Undecodable && typ == model.TypeString:
+		return value, devices.QualityUndecodable
 	case value.Type() == typ:
 		return value, model.QualityGood
 	case typ == model.TypeString:

@@ -17,6 +17,8 @@ type Field struct {
 	Pointer string      // RFC 6901; empty for a payload that is not an object
 	Value   model.Value // no value for null and for an empty object
 	Text    string      // the value as it was written
+
+	Undecodable bool // Text has U+FFFD for bytes that are not valid in the payload's encoding
 }
 
 var (
@@ -40,26 +42,38 @@ func (f Format) Discover(c *Content) ([]Field, error) {
 	case f.IsText():
 		text, ok := c.text()
 		if !ok {
-			return nil, errBinary
+			return nil, c.notText()
 		}
 		return []Field{{Value: model.String(text), Text: text}}, nil
-	case c.parsed || strings.HasPrefix(Text(c.Payload), "{"):
+	case c.parsed || strings.HasPrefix(c.Text(), "{"):
 		parsed, err := c.json()
 		object, _ := parsed.(map[string]any)
 		if f.hasMetrics() {
 			object, _ = object["fields"].(map[string]any)
 		}
-		return flatten(nil, "", object, 1), err
+		fields := flatten(nil, "", object, 1)
+		for i := range fields {
+			fields[i].Undecodable = c.isDamaged(fields[i].Text)
+		}
+		return fields, err
 	}
 
 	text, ok := c.PlainText()
 	switch {
 	case !ok:
-		return nil, errBinary
+		return nil, c.notText()
 	case text == "":
 		return nil, errEmpty
 	}
 	return []Field{{Value: Scalar(text), Text: unquoted(text)}}, nil
+}
+
+// EncodingProblem returns an error if one of the fields could not be decoded.
+func EncodingProblem(fields []Field) error {
+	if slices.ContainsFunc(fields, func(f Field) bool { return f.Undecodable }) {
+		return errEncoding
+	}
+	return nil
 }
 
 // Fields lists the members of a JSON object in order of their names, and reports whether the payload

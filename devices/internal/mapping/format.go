@@ -116,13 +116,16 @@ func (f Format) Split(c *Content, stamp *Point) (records []*Content, err error) 
 		}
 	}
 
+	for _, r := range records {
+		r.undecodable = c.undecodable
+	}
 	relate(records)
 	return records, err
 }
 
 // SplitDiscovered is Split for a device without a profile, whose payload may also be any text.
 func (f Format) SplitDiscovered(c *Content) ([]*Content, error) {
-	if f.IsAuto() && !strings.HasPrefix(Text(c.Payload), "{") {
+	if f.IsAuto() && !strings.HasPrefix(c.Text(), "{") {
 		return []*Content{c}, nil
 	}
 	return f.Split(c, nil)
@@ -131,7 +134,7 @@ func (f Format) SplitDiscovered(c *Content) ([]*Content, error) {
 // Unread returns a substitute record for a payload in which Split has found none. Only points without a
 // path can read it.
 func Unread(c *Content, why error) *Content {
-	return &Content{Payload: c.Payload, TooLarge: c.TooLarge, Opaque: c.Opaque, parsed: true, err: why}
+	return &Content{Payload: c.Payload, Encoding: c.Encoding, TooLarge: c.TooLarge, Opaque: c.Opaque, parsed: true, err: why}
 }
 
 // recordsIn returns the records in one JSON value.

@@ -104,7 +104,7 @@ func TestBinaryIsNoValue(t *testing.T) {
 		})
 	}
 	withView(t, "", "points:\n  s: {type: string}\n  b: {type: bytes}\n", func(t *testing.T, v *View, r *devicetest.Recorder) {
-		take(t, v, r, "\x1f\x8b", "no valid string", "s - bad", "b good")
+		take(t, v, r, "\x1f\x8b", "the setting encoding", "s - bad", "b good")
 	})
 }
 

@@ -14,7 +14,7 @@ func influxRecords(c *Content) (records []*Content, err error) {
 	text, ok := c.text()
 	switch {
 	case !ok:
-		return nil, errBinary
+		return nil, c.notText()
 	case text == "":
 		return nil, errEmpty
 	case text[0] == '{':

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"banyan/devices"
 	"banyan/devices/profiles"
 	"banyan/model"
 
@@ -41,7 +42,7 @@ type Point struct {
 }
 
 // Value returns the point's value in a payload. It has none if the payload says so, or if it cannot
-// be understood, in which case ok is false.
+// be understood, in which case ok is false. ok is also false for a text that is decoded only in part.
 func (p *Point) Value(c *Content) (value model.Value, quality model.Quality, ok bool) {
 	text, found := p.find(c)
 	if p.hasLeftBatch(c) || !found && p.presenceIn(c) == withdrawn {
@@ -55,8 +56,11 @@ func (p *Point) Value(c *Content) (value model.Value, quality model.Quality, ok 
 		return model.Value{}, Unsupported, true
 	}
 	value, quality, err := p.parse(text, c.Payload)
-	if err != nil {
+	switch {
+	case err != nil:
 		return model.Value{}, Unreadable, false
+	case p.Type == model.TypeString && c.isDamaged(text):
+		return value, devices.QualityUndecodable, false
 	}
 	return value, quality, true
 }
@@ -65,6 +69,9 @@ func (p *Point) Value(c *Content) (value model.Value, quality model.Quality, ok 
 func (p *Point) Problem(c *Content) error {
 	if p.isAmbiguous(c) {
 		return model.Errorf(model.KindInvalid, "several series match the point %s: add tags to its series", p.Name)
+	}
+	if text, _ := p.find(c); c.isDamaged(text) && c.IsUndecodable() {
+		return errEncoding
 	}
 	if parsed, err := c.json(); err == nil && p.Path != nil && disagree(p.Path.Select(parsed)) {
 		return model.Errorf(model.KindInvalid, "the path of the point %s matches several different values: narrow its filter", p.Name)

@@ -54,11 +54,12 @@ func summary(problems []error) error {
 // wellFormed returns the records of a payload, or an error if any of it is malformed.
 func (v *View) wellFormed(key string, payload []byte) ([]*Content, error) {
 	isBinary := !v.hasPaths(key) && slices.ContainsFunc(v.Points(), func(p *Mapped) bool { return p.Type == model.TypeBytes })
-	if len(payload) == 0 || Text(payload) == "" && !isBinary {
+	content := &Content{Payload: payload, Encoding: v.Encoding}
+	if len(payload) == 0 || !isBinary && content.Text() == "" {
 		return nil, errEmpty
 	}
 
-	records, err := v.split(key, &Content{Payload: payload})
+	records, err := v.split(key, content)
 	isBare := len(records) == 1 && !records[0].parsed
 	if err == nil && v.layout == nil && isBare {
 		_, err = v.format.Discover(records[0])

@@ -2,6 +2,7 @@ package mapping
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"time"
 
@@ -12,7 +13,15 @@ import (
 // Take publishes the values that it can read in a message, and hands them to history. The error names the
 // first thing that it cannot read or store. It has the kind "unavailable" if resending the message can help.
 func (v *View) Take(publish devices.Publisher, m Message) error {
-	content := &Content{Payload: m.Payload, Opaque: m.Opaque && !v.format.IsText()}
+	err := v.take(publish, m)
+	if errors.Is(err, errEncoding) {
+		devices.ReportUndecodable(publish, m.Key)
+	}
+	return err
+}
+
+func (v *View) take(publish devices.Publisher, m Message) error {
+	content := &Content{Payload: m.Payload, Encoding: cmp.Or(v.Encoding, m.Declared), Opaque: m.Opaque && !v.format.IsText()}
 	records, unread := v.split(m.Key, content)
 	if unread != nil && len(records) == 0 {
 		// The time of arrival would make the timed readings that follow look superseded.

@@ -10,20 +10,9 @@ import (
 	"banyan/internal/text/dialect"
 	"banyan/internal/text/lazyregexp"
 	"banyan/model"
-
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 )
 
 // This file parses payloads as real firmware writes them. Anything ambiguous is rejected, not guessed.
-
-// Text returns a payload as UTF-8, without a byte order mark, padding or the terminator of a C string.
-func Text(payload []byte) string {
-	if decoded, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), payload); err == nil {
-		payload = decoded
-	}
-	return strings.TrimSpace(strings.TrimRight(strings.ToValidUTF8(string(payload), "\uFFFD"), "\x00"))
-}
 
 // unquoted is a text without the quotes of a JSON string around it.
 func unquoted(text string) string {

@@ -20,7 +20,7 @@ func FuzzText(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, payload string) {
-		text := Text([]byte(payload))
+		text := (&Content{Payload: []byte(payload)}).Text()
 		_, _, _ = parseTime(text, time.UTC)
 		want, err := parseJSON(text)
 		if err != nil || !json.Valid([]byte(text)) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
@@ -16,11 +17,12 @@ const MaxBytes = 256 << 10
 type Message struct {
 	Key      string // where it arrived: a routing key or a resource
 	Payload  []byte
-	Opaque   bool       // see Content
-	At       model.Time // when it was measured; 0 for now
-	Timed    bool       // At is when the sender sent it, so another value with that time is not a correction
-	Stale    bool       // the message was queued for an unknown time
-	Complete bool       // it is the device's present state: a value that it omits does not exist
+	Declared charset.Encoding // what the protocol says about it; it applies if the view's Encoding is UTF-8
+	Opaque   bool             // see Content
+	At       model.Time       // when it was measured; 0 for now
+	Timed    bool             // At is when the sender sent it, so another value with that time is not a correction
+	Stale    bool             // the message was queued for an unknown time
+	Complete bool             // it is the device's present state: a value that it omits does not exist
 	// Redelivered is as in devices.Origin.
 	Redelivered bool
 	// Delivery is what the sender's acknowledgement waits for; nil if there is none.
@@ -39,6 +41,8 @@ type View struct {
 	// Stretch extends a reading's validity for a sender that reports only during working hours. It may be
 	// nil, and must be set before the first message.
 	Stretch func(source model.Time, valid time.Duration) time.Duration
+	// Encoding is that of the payloads. It must be set before the first message.
+	Encoding charset.Encoding
 
 	shape      *model.Schema
 	layout     *layout // nil without a profile
@@ -76,7 +80,7 @@ func NewView(in Profiles, base *model.Schema, profile string, staleAfter time.Du
 	return v, nil
 }
 
-// OpenView is NewView for the profile and the FormatSetting of a device.
+// OpenView is NewView for the profile, the FormatSetting and the encoding of a device.
 func OpenView(in Profiles, base *model.Schema, s devices.Settings, staleAfter time.Duration) (*View, error) {
 	format, err := ParseFormat(s[FormatSetting.Name].Text())
 	if err != nil {
@@ -84,13 +88,18 @@ func OpenView(in Profiles, base *model.Schema, s devices.Settings, staleAfter ti
 	}
 
 	profile := s[devices.SettingProfile].Text()
-	switch {
-	case format.IsAuto():
-		return NewView(in, base, profile, staleAfter)
-	case profile != "":
+	if profile != "" && !format.IsAuto() {
 		return nil, devices.BadSetting(FormatSetting.Name, "with a profile, use the profile's option format")
 	}
-	return &View{shape: devices.WithParts(base), format: format, stamp: format.Stamp(nil), staleAfter: staleAfter}, nil
+	v, err := NewView(in, base, profile, staleAfter)
+	if err != nil {
+		return nil, err
+	}
+	if profile == "" {
+		v.format, v.stamp = format, format.Stamp(nil)
+	}
+	v.Encoding, err = devices.EncodingOf(s)
+	return v, err
 }
 
 // Shape is the driver's schema with the profile's points.

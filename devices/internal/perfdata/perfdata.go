@@ -54,13 +54,13 @@ type parser struct {
 	problems []string
 }
 
-// Parse splits an output. Performance data follow a | on any line, and after a | in the long output
+// Parse splits an output in UTF-8. Performance data follow a | on any line, and after a | in the long output
 // they also fill the lines that have none. A malformed item spoils no other.
 func Parse(output []byte) Output {
 	p := parser{indexes: map[string]int{}}
 	var texts []string
 	continued := false
-	for i, line := range strings.Split(strings.TrimPrefix(string(output), "\uFEFF"), "\n") {
+	for i, line := range strings.Split(string(output), "\n") {
 		line = strings.Map(func(r rune) rune { // Map also replaces invalid UTF-8
 			if unicode.IsControl(r) {
 				return ' '

@@ -12,7 +12,7 @@ func TestParse(t *testing.T) {
 	for _, c := range []struct{ output, text, metrics, problem string }{
 		{"OK\n", "OK/", "", ""},
 		{"LOAD OK - 0.25|load1=0.25;5;10;0; load5=1e-2\n", "LOAD OK - 0.25/", "load1 0.25  5 10 0 NaN|load5 0.01    NaN NaN", ""},
-		{"\uFEFFOK | 'it''s a=b'=-3°C;~:5;@1:2;-9;9\r\n", "OK/", "it's a=b -3 °C ~:5 @1:2 -9 9", ""},
+		{"OK | 'it''s a=b'=-3°C;~:5;@1:2;-9;9\r\n", "OK/", "it's a=b -3 °C ~:5 @1:2 -9 9", ""},
 		{"OK|a=0,5s;1,5;;0, free space=7%;80%, c=U;1 d=12c", "OK/", "a 0.5 s 1,5  0 NaN|free space 7 % 80%  NaN NaN|c NaN  1  NaN NaN|d 12 c   NaN NaN", ""},
 		{"OK|a=1\none\n two | b=2\nc=3\n'd|e'=4\nthree|f=5", "OK/one\n two\nthree", "a 1    NaN NaN|b 2    NaN NaN|c 3    NaN NaN|d|e 4    NaN NaN|f 5    NaN NaN", ""},
 		{"no match for a|b\nx | y\nz", "no match for a|b/x | y\nz", "", ""},

@@ -6,16 +6,10 @@ import (
 	"math"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
-	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/charmap"
-	"golang.org/x/text/encoding/japanese"
-	"golang.org/x/text/encoding/korean"
-	"golang.org/x/text/encoding/simplifiedchinese"
-	"golang.org/x/text/encoding/traditionalchinese"
-	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/encoding/unicode/utf32"
+
+	"banyan/internal/text/charset"
 )
 
 // Character sets (clause 20.2.9).
@@ -27,16 +21,10 @@ const (
 	CharsetLatin1   = 5
 )
 
-var charsets = map[byte]encoding.Encoding{
-	CharsetUTF8:   charmap.Windows1252, // if it is not valid: this was ASCII until 2008, and old devices send Latin-1
-	CharsetUCS4:   utf32.UTF32(utf32.BigEndian, utf32.UseBOM),
-	CharsetUCS2:   unicode.UTF16(unicode.BigEndian, unicode.UseBOM),
-	CharsetLatin1: charmap.Windows1252,
-}
-
-var codePages = map[uint64]encoding.Encoding{
-	437: charmap.CodePage437, 850: charmap.CodePage850, 1250: charmap.Windows1250, 1251: charmap.Windows1251, 1252: charmap.Windows1252,
-	932: japanese.ShiftJIS, 936: simplifiedchinese.GBK, 949: korean.EUCKR, 950: traditionalchinese.Big5,
+// codePages has the names of the code pages that are known.
+var codePages = map[uint64]string{
+	437: "cp437", 850: "cp850", 1250: "windows-1250", 1251: "windows-1251", 1252: "windows-1252",
+	932: "shift_jis", 936: "gbk", 949: "euc-kr", 950: "big5",
 }
 
 // Text returns a character string in UTF-8.
@@ -44,25 +32,40 @@ func Text(v string) Element { return Primitive(TagText, append([]byte{CharsetUTF
 
 // Text reads a character string, without the padding that some devices add.
 func (e Element) Text() (string, bool) {
+	text, isText, _ := e.TextIn(charset.UTF8)
+	return text, isText
+}
+
+// TextIn is Text for a device that sends another encoding as character set 0, which was ASCII until 2008.
+// Any other character set is read as it is declared. Bytes that are not valid become U+FFFD.
+func (e Element) TextIn(encoding charset.Encoding) (text string, isText, valid bool) {
 	if !e.holds(TagText, 1, math.MaxInt) {
-		return "", false
+		return "", false, true
 	}
 
 	in := cursor{data: e.Data}
-	charset := in.byte()
-	from := charsets[charset]
-	switch {
-	case charset == CharsetCodePage:
-		from = codePages[in.number(2)]
-	case charset == CharsetUTF8 && utf8.Valid(in.data):
-		from = encoding.Nop
+	name := ""
+	switch in.byte() {
+	case CharsetUTF8:
+		text, valid = charset.Decode(string(in.data), encoding)
+		return strings.TrimRight(text, "\x00 "), true, valid
+	case CharsetUCS4: // no setting can name it
+		decoded, err := utf32.UTF32(utf32.BigEndian, utf32.UseBOM).NewDecoder().Bytes(in.data)
+		return strings.TrimRight(string(decoded), "\x00 "), err == nil, true
+	case CharsetUCS2:
+		name = "utf-16be"
+	case CharsetLatin1:
+		name = "windows-1252"
+	case CharsetCodePage:
+		name = codePages[in.number(2)]
 	}
-	if from == nil {
-		return "", false
+	if name == "" {
+		return "", false, true
 	}
 
-	text, err := from.NewDecoder().Bytes(in.data)
-	return strings.TrimRight(string(text), "\x00 "), err == nil
+	encoding, _ = charset.Named(name) // the names above are valid
+	text, valid = charset.Decode(string(in.data), encoding)
+	return strings.TrimRight(text, "\x00 "), true, valid
 }
 
 // String shows a list to users.

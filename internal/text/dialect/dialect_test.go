@@ -60,37 +60,11 @@ func TestPlain(t *testing.T) {
 	}
 }
 
-func TestDecode(t *testing.T) {
-	for _, c := range []struct {
-		name, text, want string
-		sure             bool
-	}{
-		{"", "Größe", "Größe", true},
-		{"", "Gr\xf6\xdfe 5 \x80", "Größe 5 €", false},
-		{"", "Größ\xc3", "Größ\uFFFD", false},
-		{"", "\xce\xf8\xe8\xe1\xea\xe0", "\uFFFD", false},
-		{"utf-8", "St\xf6rung", "St\uFFFDrung", false},
-		{"Latin-1", "St\xf6rung", "Störung", true},
-		{"cp1251", "\xce\xf8\xe8\xe1\xea\xe0", "Ошибка", true},
-		{"gbk", "\xb4\xed\xce\xf3", "错误", true},
-		{"cp850", "St\x94rung", "Störung", true},
-	} {
-		charset, err := CharsetNamed(c.name)
-		if got, sure := charset.Decode(c.text); err != nil || got != c.want || sure != c.sure {
-			t.Errorf("%q as %q: %q, %v, %v", c.text, c.name, got, sure, err)
-		}
-	}
-	if _, err := CharsetNamed("klingon"); err == nil {
-		t.Error("an unknown encoding was accepted")
-	}
-}
-
 func FuzzText(f *testing.F) {
-	f.Add("\x1b[31mSt\xf6rung\x1b]0;x\a", "")
-	f.Add("+05:30", "shift_jis")
-	f.Fuzz(func(t *testing.T, text, name string) {
-		charset, _ := CharsetNamed(name)
-		decoded, _ := charset.Decode(text)
+	f.Add("\x1b[31mSt\xf6rung\x1b]0;x\a")
+	f.Add("+05:30")
+	f.Fuzz(func(t *testing.T, text string) {
+		decoded := strings.ToValidUTF8(text, "?")
 		if plain := Plain(decoded); !utf8.ValidString(plain) || len(plain) > len(decoded) {
 			t.Fatalf("%q became %q", text, plain)
 		}

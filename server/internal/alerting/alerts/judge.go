@@ -339,6 +339,10 @@ func (e *engine) siblingValues(in *instance, sort model.EntrySort, names []strin
 	found := values{}
 	for _, name := range names {
 		r, there := e.Tree.Read(model.Address{Path: in.path, Name: name})
+		isPartlyDecoded := r.Sample.Quality == devices.QualityUndecodable && r.Sample.Value.Type() == model.TypeString
+		if in.check != nil && isPartlyDecoded { // a disk stays monitored while its name has the wrong encoding
+			r.Sample.Quality = model.QualityGood
+		}
 		switch {
 		case in.check != nil && (!there || r.Sample.Quality.Reason == model.ReasonUnsupported):
 			found[name] = model.Value{}

@@ -69,6 +69,9 @@ func (s *service) losses(sender *tree.Context, l *senders.Losses, lastTo model.P
 		f.Message = "a command "
 	}
 	f.Message += origin(sender) + " is not accepted: " + l.Cause
+	if l.Encoding != "" {
+		f.Message = nameOf(sender) + ": " + l.Cause
+	}
 	return f
 }
 

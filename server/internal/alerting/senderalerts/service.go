@@ -95,7 +95,7 @@ func (s *service) lookUp(id model.ContextID) (tree.Context, bool) {
 
 func (s *service) update(ctx context.Context, id model.ContextID, h *senders.History) {
 	sender, there := s.lookUp(id)
-	if !there {
+	if !there || h.Losses.Encoding != "" && h.Losses.Encoding != senders.EncodingOf(&sender) {
 		s.Senders.Forget(id)
 		s.clear(ctx, id)
 		return

@@ -18,6 +18,7 @@ import (
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/migration"
 	"banyan/server/internal/core/router"
+	"banyan/server/internal/core/senders"
 	"banyan/server/internal/core/subjects"
 	"banyan/store"
 	"banyan/store/mirror"
@@ -36,8 +37,9 @@ type Hub struct {
 	Alarms   Alarms // set before the hub runs, since it needs modules that are created later
 	Disks    *disks.Service
 	drivers  []devices.Driver
-	events   eventLog         // nil if the node stores no events
-	alerts   eventLog         // the alert log
+	events   eventLog // nil if the node stores no events
+	alerts   eventLog // the alert log
+	senders  *senders.Tracker
 	history  history          // nil if it records nothing
 	kinds    controller.Kinds // all kinds of the node
 	log      hclog.Logger
@@ -91,6 +93,7 @@ type Config struct {
 	Events   eventLog
 	Alerts   eventLog
 	History  history
+	Senders  *senders.Tracker // may be nil
 	// ReadHistory is for the forecasts of disks. If it is nil, there are none.
 	ReadHistory disks.Reader
 	// Values is notified of the values that are confirmed to their writers.
@@ -106,7 +109,7 @@ func New(cfg Config) (*Hub, error) {
 	h := &Hub{
 		tree: cfg.Tree, store: cfg.Store, values: cfg.Values, commits: cfg.Commits, kinds: cfg.Kinds, log: cfg.Log.Named("devices"),
 		router: cfg.Router, profiles: cfg.Profiles, events: cfg.Events, alerts: cfg.Alerts, history: cfg.History,
-		drivers: cfg.Drivers, wake: make(chan struct{}, 1),
+		drivers: cfg.Drivers, senders: cfg.Senders, wake: make(chan struct{}, 1),
 		specs: map[model.ContextID]devices.Spec{}, touched: map[model.ContextID]bool{}, replaced: map[model.ContextID]bool{},
 		schemas: map[*model.Schema]*model.Schema{}, scraped: map[model.Path]*scrapeTarget{}, deviceSinks: map[model.ContextID]*deviceSink{},
 		pushed: map[model.ContextID]*contextSink{}, expected: map[model.Path]expectedKeys{},

@@ -88,7 +88,8 @@ func (h *History) Worst(now time.Time, dataHasAlert bool) *Losses {
 }
 
 func (l *Losses) add(now time.Time, o Outcome) {
-	if !l.continuesAt(now) {
+	reconfigured := l.Encoding != "" && o.Encoding != "" && l.Encoding != o.Encoding
+	if reconfigured || !l.continuesAt(now) {
 		*l = Losses{First: now, Last: now}
 	}
 	if o.Partial || !l.recovered.IsZero() {

@@ -9,6 +9,7 @@ import (
 
 	"banyan/internal/text/clip"
 	"banyan/model"
+	"banyan/tree"
 )
 
 // maxCauseBytes leaves room for the sender's name in an alert's message.
@@ -23,6 +24,15 @@ type Outcome struct {
 	Command bool         // a command was refused, which is a problem at once
 	Client  string       // the ID of an MQTT client
 	Named   []model.Path // further contexts that Cause is about
+
+	// Encoding is set if the data was stored, but its text could not be decoded. It is the result of
+	// EncodingOf at that time.
+	Encoding string
+}
+
+// EncodingOf returns a text that changes with the settings by which a device decodes text.
+func EncodingOf(device *tree.Context) string {
+	return device.SettingNamed("encoding").Text() + "," + device.SettingNamed("sender_encodings").Text()
 }
 
 // Tracker has the history of each sender, by the context that identifies it: a token, a user or a

@@ -3,7 +3,7 @@ package ingest
 import (
 	"strings"
 
-	"banyan/internal/text/dialect"
+	"banyan/internal/text/charset"
 	"banyan/internal/text/shipper"
 	"banyan/model"
 )
@@ -134,7 +134,7 @@ func (l *line) fill(p shipper.Parts) {
 		l.Source, l.has.source = p.Source, true
 	}
 	if !l.has.message && p.Message != "" {
-		text, _ := dialect.Charset{}.Decode(p.Message)
+		text, _ := charset.Decode(p.Message, charset.UTF8)
 		takeMessage(&l.Event, p.MessageKey, text)
 		l.has.message = true
 	}

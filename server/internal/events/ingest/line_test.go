@@ -15,7 +15,7 @@ import (
 var shippedLines = map[string]struct{ line, off, on string }{
 	"journald": {
 		`{"_HOSTNAME":"db1","PRIORITY":"2","__REALTIME_TIMESTAMP":"1768482601000000","MESSAGE":[27,91,51,49,109,84,252,114]}`,
-		"- log info  [27,91,51,49,109,84,252,114]", "13:10:01 log critical db1 Tür",
+		"- log info  [27,91,51,49,109,84,252,114]", "13:10:01 log critical db1 T\uFFFDr",
 	},
 	"journald with a program's fields": {
 		`{"HOST":"peer","_HOSTNAME":"db1","_SOURCE_REALTIME_TIMESTAMP":"1768482601000000","__REALTIME_TIMESTAMP":"1768482609000000","MESSAGE":"[1,2]"}`,

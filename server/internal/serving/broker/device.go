@@ -158,7 +158,7 @@ func (d *device) start(ctx context.Context, publish devices.Publisher) (_ *broke
 	// The gateway comes first, since the engine checks the stored last wills as it starts.
 	b.gateway = mqtt.NewGateway(mqtt.GatewayConfig{
 		Mapping: o.mapping, Publisher: publish, Send: b.command, MaxDevices: o.maxDevices, Expire: o.expire,
-		Strict: o.strict, OperateOutputs: o.operateOutputs, ProtectCommands: o.protectCommands,
+		Strict: o.strict, Encoding: o.encoding, OperateOutputs: o.operateOutputs, ProtectCommands: o.protectCommands,
 		Subscribed: func(topic string) bool { return b.server.HasReceiver(topic) }, Listeners: b.listeners,
 	})
 	if err := b.loadLocks(ctx); err != nil {

@@ -15,6 +15,7 @@ import (
 	"banyan/devices/mqtt"
 	"banyan/internal/command"
 	"banyan/internal/net/capool"
+	"banyan/internal/text/charset"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/core/audit"
@@ -80,6 +81,7 @@ var schema = &model.Schema{
 			"Topic filters, separated by commas, whose messages never mean that a device is offline. FILTER:online says so of that field only."),
 		model.Option(mqtt.SettingIgnore, model.Plain, model.String(mqtt.DefaultIgnored), "Topic filters, separated by commas, whose messages are passed on to subscribers but not discovered."),
 		mqtt.StrictSetting,
+		devices.EncodingSetting,
 		model.Option(mqtt.SettingOperateOutputs, model.Risk, model.Bool(false),
 			"Let the right operate set the outputs of Zigbee2MQTT, Tasmota and Shelly devices. The tokens of devices have that right too.").ForAdministrators(),
 		model.Option(mqtt.SettingProtectCommands, model.Safeguard, model.Bool(true),
@@ -137,6 +139,7 @@ type options struct {
 	maxQueued, maxQueuedBytes         int
 	sessionExpiry                     time.Duration
 	strict                            command.Strictness
+	encoding                          charset.Encoding
 	operateOutputs                    bool
 	protectCommands, fitMemory        bool
 }
@@ -145,6 +148,11 @@ type options struct {
 func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	o := options{expire: s["expire"].Duration(), hostID: s["host_id"].Text(), anonymous: s[settingAnonymous].Text(), sessionExpiry: s["session_expiry"].Duration()}
 	o.strict = command.StrictnessOf(s[command.SettingStrict])
+	encoding, err := devices.EncodingOf(s)
+	if err != nil {
+		return nil, err
+	}
+	o.encoding = encoding
 	o.operateOutputs = s[mqtt.SettingOperateOutputs].Bool()
 	o.protectCommands = s[mqtt.SettingProtectCommands].Bool()
 	o.fitMemory = s["fit_memory"].Bool()
@@ -162,7 +170,6 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	case o.anonymous != "" && model.CheckSegment(o.anonymous) != nil:
 		return nil, devices.BadSetting(settingAnonymous, "%.64q is not a user's name", o.anonymous)
 	}
-	var err error
 	if o.ports, err = portsOf(s); err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"banyan/devices"
 	"banyan/internal/command"
 	"banyan/model"
 )
@@ -24,4 +25,5 @@ var form = model.Form{
 	{Setting: "max_queued_bytes", Min: "1048576", Max: "1073741824", Unit: "bytes"},
 	{Setting: "session_expiry", Min: "1s", Max: "365d"},
 	command.StrictControl,
+	devices.EncodingControl,
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/internal/command"
+	"banyan/internal/text/charset"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/auth"
@@ -106,7 +107,8 @@ func decodeSet(payload []byte) (*apiv1.SetRequest, error) {
 
 // record stores JSON events, or a text as the message of one, and returns when they are on disk.
 func (c *client) record(ctx context.Context, log model.Log, path string, payload []byte) error {
-	text := strings.TrimSpace(strings.TrimRight(strings.TrimPrefix(string(payload), "\uFEFF"), "\x00"))
+	text, decodable := charset.Decode(string(payload), charset.UTF8)
+	text = strings.TrimSpace(strings.TrimRight(text, "\x00"))
 	source := fmt.Sprintf("%.63s", c.id)
 	if path != "" {
 		path = "/" + path
@@ -117,8 +119,8 @@ func (c *client) record(ctx context.Context, log model.Log, path string, payload
 
 	var events []model.Event
 	if text != "" {
-		e := model.Event{Name: "log", Severity: model.SeverityInfo, Source: source, Message: strings.ToValidUTF8(text, "\uFFFD")}
-		if e.Message != text {
+		e := model.Event{Name: "log", Severity: model.SeverityInfo, Source: source, Message: text}
+		if !decodable {
 			e.Raw = payload
 		}
 		events = append(events, e)

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"banyan/internal/invalid"
+	"banyan/internal/text/charset"
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/corrective"
 	"banyan/server/internal/workflows/incidents/timeline"
@@ -34,7 +35,8 @@ type Step struct {
 
 // ParseSteps reads the setting steps.
 func ParseSteps(text string) (steps []Step, err error) {
-	for i, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
+	text, _ = charset.Decode(text, charset.UTF8) // settings are UTF-8, but may have a byte order mark
+	for i, line := range strings.Split(text, "\n") {
 		words, command, offers := strings.Cut(line, "=>")
 		step := Step{Text: strings.TrimSpace(words)}
 		switch {

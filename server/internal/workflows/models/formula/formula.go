@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"banyan/internal/invalid"
+	"banyan/internal/text/charset"
 	"banyan/model"
 
 	"cel.dev/cel-go/cel"
@@ -71,7 +72,8 @@ func Parse(text string) ([]Formula, error) {
 	}
 	var all []Formula
 	var sources []string
-	for i, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
+	text, _ = charset.Decode(text, charset.UTF8) // settings are UTF-8, but may have a byte order mark
+	for i, line := range strings.Split(text, "\n") {
 		line = strings.TrimSpace(line)
 		switch m := head.FindStringSubmatch(line); {
 		case line == "" || line[0] == '#':

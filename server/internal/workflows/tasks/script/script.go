@@ -10,9 +10,9 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
+	"banyan/internal/text/charset"
 	"banyan/model"
 
 	"go.starlark.net/resolve"
@@ -140,4 +140,7 @@ func Check(source string) error {
 }
 
 // withoutBOM removes the byte order mark that some Windows editors write.
-func withoutBOM(source string) string { return strings.TrimPrefix(source, "\ufeff") }
+func withoutBOM(source string) string {
+	text, _ := charset.Decode(source, charset.UTF8)
+	return text
+}
