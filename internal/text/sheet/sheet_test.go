@@ -94,3 +94,53 @@ func FuzzRead(f *testing.F) {
 		}
 	})
 }
+
+func TestCellFormats(t *testing.T) {
+	for _, c := range []struct {
+		format          any // the number of a built-in format, or a custom one
+		value           any
+		plain, withUnit string
+	}{
+		{9, 0.45, "0.45", "45 %"},
+		{9, 1, "1", "100 %"},
+		{10, 0.0712345, "0.0712345", "7.12345 %"},
+		{9, "45", "45", "45"},
+		{`0.0\ %;[Red]\-0.0\ %`, -0.07, "-0.07", "-7 %"},
+		{`0"%"`, 45, "45", "45 %"},
+		{`0.0 "Wh"`, 1.54, "1.54", "1.54 Wh"},
+		{`#,##0\ \W\h;\-#,##0\ \W\h;"none"`, 0, "0", "0 Wh"},
+		{`General" m3/h"`, 12, "12", "12 m3/h"},
+		{`0.0°"C"`, 20, "20", "20 °C"},
+		{`0.0,"kWh"`, 1540, "1540", "1.54 kWh"},
+		{`[>=1000]0.0," kWh";0" Wh"`, 500, "500", "0.5 kWh"},
+		{`#,##0,`, 1540, "1540", "1540"},
+		{`\+0.00E+00_);\(0\)`, 1540, "1540", "1540"},
+		{20, 1, "24:00:00", "24:00:00"},
+		{20, 0.9999999999, "24:00:00", "24:00:00"},
+		{20, 46357.5, "2026-12-01 12:00:00", "2026-12-01 12:00:00"},
+		{`[$-F400]h:mm:ss\ AM/PM`, 1, "24:00:00", "24:00:00"},
+		{`[h]:mm`, 1, "24:00:00", "24:00:00"},
+		{`[h]:mm`, 0.25, "06:00:00", "06:00:00"},
+		{46, 2.5, "60:00:00", "60:00:00"},
+	} {
+		style := &excelize.Style{}
+		switch format := c.format.(type) {
+		case int:
+			style.NumFmt = format
+		case string:
+			style.CustomNumFmt = &format
+		}
+		f := excelize.NewFile()
+		index, styleErr := f.NewStyle(style)
+		setErr := errors.Join(f.SetCellValue("Sheet1", "A1", c.value), f.SetCellStyle("Sheet1", "A1", "A1", index))
+		file, err := f.WriteToBuffer()
+		if err := errors.Join(styleErr, setErr, err); err != nil {
+			t.Fatal(err)
+		}
+		for units, want := range map[bool]string{false: c.plain, true: c.withUnit} {
+			if got, err := Read(file.Bytes(), Options{Units: units}); err != nil || got != `"`+want+"\"\n" {
+				t.Errorf("%v as %v, with units %t: %q, %v; want %s", c.value, c.format, units, got, err, want)
+			}
+		}
+	}
+}

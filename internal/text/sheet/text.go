@@ -17,6 +17,7 @@ type Options struct {
 	Sheet        string   // of a workbook; empty for the one that holds a table
 	Columns      []string // the expected columns, used to choose the sheet
 	Milliseconds bool     // keep milliseconds in a workbook's times, instead of rounding to seconds
+	Units        bool     // write the unit of a cell's format behind its number, like "45 %" or "1.5 Wh"
 
 	// Fits is an optional filter: a sheet is only chosen if Fits accepts its table.
 	Fits func(*model.Sheet) bool

@@ -4,10 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"math"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -25,8 +22,10 @@ const (
 // workbook is an open .xlsx file.
 type workbook struct {
 	*excelize.File
-	from1904  bool          // its dates count from 1904
-	precision time.Duration // of its times
+	from1904  bool           // its dates count from 1904
+	precision time.Duration  // of its times
+	units     bool           // see Options.Units
+	formats   map[int]string // caches the number format of each style
 }
 
 // readWorkbook returns the table of a workbook as CSV, with one record for each row of its sheet.
@@ -42,7 +41,7 @@ func readWorkbook(source []byte, o Options) (text string, err error) {
 		return "", fmt.Errorf("it is not an .xlsx workbook of at most %d MiB unpacked: %w", maxUnpacked>>20, err)
 	}
 	defer file.Close()
-	w := workbook{File: file, precision: time.Second}
+	w := workbook{File: file, precision: time.Second, units: o.Units, formats: map[int]string{}}
 	names := file.GetSheetList()
 	if o.Milliseconds {
 		w.precision = time.Millisecond
@@ -133,8 +132,11 @@ func (w workbook) csv(sheet string) (string, error) {
 	}
 	for y, row := range stored {
 		for x := range row {
-			if y < len(shown) && x < len(shown[y]) && shown[y][x] != row[x] {
+			switch {
+			case y < len(shown) && x < len(shown[y]) && shown[y][x] != row[x]:
 				row[x] = w.value(sheet, x, y, row[x], shown[y][x])
+			case w.units && w.hasUnshownUnit(sheet, x, y, row[x]):
+				row[x] = w.value(sheet, x, y, row[x], "")
 			}
 		}
 		stored[y] = append(row, make([]string, width-len(row))...)
@@ -173,58 +175,4 @@ func (w workbook) fillMerged(sheet string, rows [][]string) error {
 		}
 	}
 	return err
-}
-
-var (
-	formatLiterals = regexp.MustCompile(`"[^"]*"|\[[^\]]*\]|\\.|_.|(?i:general)`)
-	paddedNumber   = regexp.MustCompile(`^0\d+$`)
-)
-
-// value returns the text for a cell whose displayed and stored values differ. A number keeps the
-// digits that its format hides. A date, which is stored as a number, is written in ISO 8601.
-func (w workbook) value(sheet string, x, y int, stored, shown string) string {
-	n, err := strconv.ParseFloat(stored, 64)
-	switch {
-	case err != nil:
-		return stored
-	case shown == "TRUE" || shown == "FALSE":
-		return shown
-	case paddedNumber.MatchString(shown) && n == math.Trunc(n):
-		return shown
-	case w.isDate(sheet, x, y):
-		at, err := excelize.ExcelDateToTime(math.Floor(n), w.from1904)
-		switch at = at.Add(time.Duration((n - math.Floor(n)) * float64(24*time.Hour))).Round(w.precision); {
-		case err != nil:
-		case n < 1:
-			return at.Format(time.TimeOnly + ".999")
-		case n == math.Trunc(n):
-			return at.Format(time.DateOnly)
-		default:
-			return at.Format(time.DateTime + ".999")
-		}
-	case strings.Trim(stored, "-0123456789") == "":
-		return stored
-	}
-	n, _ = strconv.ParseFloat(strconv.FormatFloat(n, 'g', 15, 64), 64) // spreadsheets count 15 digits
-	return strconv.FormatFloat(n, 'f', -1, 64)
-}
-
-func (w workbook) isDate(sheet string, x, y int) bool {
-	name, _ := excelize.CoordinatesToCellName(x+1, y+1) // of a cell that exists
-	index, err := w.GetCellStyle(sheet, name)
-	if err != nil {
-		return false
-	}
-	style, err := w.GetStyle(index)
-	if err != nil {
-		return false
-	}
-	if style.CustomNumFmt != nil {
-		return strings.ContainsAny(formatLiterals.ReplaceAllString(*style.CustomNumFmt, ""), "ydhsYDHS")
-	}
-	id := style.NumFmt // ECMA-376 part 1, section 18.8.30
-	within := func(first, last int) bool { return id >= first && id <= last }
-	common := within(14, 22) || within(45, 47)
-	eastAsian := within(27, 36) || within(50, 58)
-	return common || eastAsian
 }

@@ -26,7 +26,7 @@ func (r *reader) open(source []byte) error {
 	if _, err := strconv.Atoi(r.Column); err != nil && r.Column != "" {
 		wanted = []string{r.Column}
 	}
-	text, err := sheet.Read(source, sheet.Options{Encoding: r.Encoding, Sheet: r.Sheet, Columns: wanted, Milliseconds: true})
+	text, err := sheet.Read(source, sheet.Options{Encoding: r.Encoding, Sheet: r.Sheet, Columns: wanted, Milliseconds: true, Units: true})
 	if errors.Is(err, sheet.ErrEncoding) && !strings.Contains(text, "\x00") { // its digits are legible
 		r.ask(sheet.WithFlag(err))
 	} else if err != nil {
