@@ -3,8 +3,10 @@ package model
 import (
 	"encoding/csv"
 	"errors"
+	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -13,11 +15,12 @@ import (
 var lineEnds = strings.NewReplacer("\r\r\n", "\n", "\r\n", "\n", "\r", "\n")
 
 // splitRecords returns the records that are not empty, until they have more than limit cells. The lines
-// of text end with \n.
+// of text end with \n. After a cell that seems to hold rows, it reads on, and returns the error with the records.
 func splitRecords(text string, separator byte, limit int) (records [][]Cell, truncated bool, err error) {
 	r := newCSVReader(text, separator)
 	at := cursor{text: text, line: 1}
 	folded := 0 // line ends within cells, which begin no record
+	var swallowed error
 	for {
 		start := r.InputOffset()
 		fields, err := r.Read()
@@ -25,9 +28,9 @@ func splitRecords(text string, separator byte, limit int) (records [][]Cell, tru
 		var malformed *csv.ParseError
 		switch {
 		case errors.Is(err, io.EOF):
-			return records, false, nil
+			return records, false, swallowed
 		case len(fields) > limit:
-			return records, true, nil
+			return records, true, swallowed
 		case errors.As(err, &malformed):
 			if row, err = readLeniently(text[start:r.InputOffset()], separator, malformed); err != nil {
 				return records, false, err
@@ -41,11 +44,33 @@ func splitRecords(text string, separator byte, limit int) (records [][]Cell, tru
 			row[i].Record = record
 			folded += strings.Count(row[i].Text, "\n")
 		}
+		if swallowed == nil && len(records) > 0 {
+			swallowed = checkSwallowedRows(text[start:r.InputOffset()], row, separator, len(records[len(records)-1]))
+		}
 		if filledWidth(row) > 0 {
 			records = append(records, row)
 			limit -= len(row)
 		}
 	}
+}
+
+// checkSwallowedRows refuses a cell whose lines would each be a row of width cells without its quotes: two stray
+// quotes have probably joined them. It accepts a record with quotes around every cell, as programs write it.
+func checkSwallowedRows(record string, row []Cell, separator byte, width int) error {
+	mark := string(separator)
+	i := slices.IndexFunc(row, func(c Cell) bool { return strings.Contains(c.Text, "\n") })
+	if i < 0 || strings.Count(record, `"`+mark+`"`) >= len(row)-1 {
+		return nil
+	}
+
+	c := row[i]
+	lines := strings.Split(strings.Repeat(mark, i)+c.Text+strings.Repeat(mark, len(row)-1-i), "\n")
+	filled := slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return line == "" })
+	if len(filled) > 1 && !slices.ContainsFunc(filled, func(line string) bool { return strings.Count(line, mark) != width-1 }) {
+		return &SheetError{Line: c.Line, Column: c.Column, Detail: fmt.Sprintf("the quote that opens this cell is closed only on line %d, "+
+			"and joins lines that look like rows: remove it, or put every cell of the row in quotes if it is right", c.Line+len(lines)-1)}
+	}
+	return nil
 }
 
 func newCSVReader(text string, separator byte) *csv.Reader {

@@ -161,3 +161,36 @@ func TestSeparatorDoesNotDependOnTheLength(t *testing.T) {
 		}
 	}
 }
+
+func TestQuoteThatSwallowsRows(t *testing.T) {
+	const header = "name;label;room\n"
+	for rows, line := range map[string]int{
+		"a;\"19 inch;1\nb;B;1\nc;Rack 19\";1\n":         2,
+		"z;Z;1\n\"a;A;1\n\nb\";B;1\n":                   3,
+		"\"a;b\";A;\"Hall\nb;B;Rack 19\"\n":             2,
+		"a;\"19 inch;1\nb;B;Rack 19\"\n":                2,
+		"\"two\nlines\";A;1\n":                          0,
+		"a;\"Hall\nBerlin; east\";1\n":                  0,
+		"a;A;\"Hall\n\"\n":                              0,
+		"\"a\";\"19 inch;1\nb;B;1\nc;Rack 19\";\"1\"\n": 0,
+	} {
+		got := 0
+		_, err := SplitSheet(header+rows, nil)
+		if refused, is := errors.AsType[*SheetError](err); is {
+			got = refused.Line
+		}
+		if got != line {
+			t.Errorf("%q: %v, want an error on line %d", rows, err, line)
+		}
+	}
+}
+
+func TestTypedTextIsNotCalledJSON(t *testing.T) {
+	for typ, want := range map[Type]string{TypeBool: "is not true or false", TypeFloat64: "is not a number", TypeInt64: "a whole number"} {
+		for _, text := range []string{"perhaps", "1,5", ""} {
+			if _, err := ParseText(typ, text); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("%q as %s: %v", text, typ, err)
+			}
+		}
+	}
+}

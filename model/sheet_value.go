@@ -30,9 +30,6 @@ func (s *Sheet) Value(t Type, column int, text string) (Value, error) {
 		if value, known := spreadsheetBooleans[strings.ToLower(text)]; known {
 			return Bool(value), nil
 		}
-		if _, known := ParseBool(text); !known && text != "null" {
-			return Value{}, wrongForm(t, []byte(text), "true or false")
-		}
 	case TypeDuration:
 		if whole, rest, found := strings.Cut(text, ","); found && (s.Separator == ';' || len(rest)-len(strings.TrimLeft(rest, "0123456789")) != 3) {
 			text = whole + "." + rest

@@ -46,5 +46,13 @@ func ParseText(t Type, text string) (Value, error) {
 			text = `"` + text + `"`
 		}
 	}
-	return DecodeJSON(t, []byte(text))
+
+	v, err := DecodeJSON(t, []byte(text))
+	switch {
+	case err != nil && t == TypeBool:
+		err = invalidf("%s is not true or false", quoted(text))
+	case err != nil && t == TypeFloat64:
+		err = invalidf("%s is not a number like 21.5", quoted(text))
+	}
+	return v, err
 }
