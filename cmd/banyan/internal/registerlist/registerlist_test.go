@@ -99,6 +99,17 @@ func TestVendorsHabits(t *testing.T) {
 		{"Address;Name;Type;Scale factor\n0;a;s16;0", "multiply", "", "its scale 0 does not fit"},
 		{"Address;Name;Type;Multiplication factor\n0;a;u16;0.1", "", "--column scale=", "scale: 0.1"},
 		{"Address;Name;Type;Decimals\n0;a;u16;2", "", "--column decimals=", "scale: 0.01"},
+		{"Address;Name;Type;Unit;Resolution\n0;a;u16;V;0.1 V", "", "", `scale: 0.1, unit: "V"`},
+		{"Address;Name;Type;Unit;Resolution\n0;a;u16;0.1 V;0,1V/bit", "", "", `scale: 0.1, unit: "V"`},
+		{"Address;Name;Type;Unit;Resolution\n0;a;u16;kWh;10 Wh", "", "", `scale: 0.01, unit: "kWh"`},
+		{"Address;Name;Type;Unit;Resolution\n0;a;u16;°C;0.5 K", "", "", `scale: 0.5, unit: "°C"`},
+		{"Address;Name;Type;Unit;Resolution\n0;a;u16;°C;1/10", "", "", `scale: 0.1, unit: "°C"`},
+		{"Address;Name;Type;Unit;Resolution\n0;a;u16;0.1 V;1 V", "", "", "disagree"},
+		{"Address;Name;Type;Unit;Resolution\n0;a;u16;V;0.1 A", "", "", "disagree"},
+		{"Address;Name;Type;Resolution\n0;a;u16;1/0", "", "", "not a usable number"},
+		{"Address;Name;Type;Resolution\n0;a;u16;10 times", "", "", "write a number like 0.1"},
+		{"Address;Name;Type;Scale\n0;a;u16;1/256 A", "", "", `scale: 0.00390625, unit: "A"`},
+		{"Address;Name;Type;Gain\n0;a;u16;25 W", "divide", "", `scale: 25, unit: "W"`},
 		{"Address;Name;Type;Unit\n0;a;u16;V/10", "", "", `scale: 0.1, unit: "V"`},
 		{"Address;Name;Type;Unit\n0;a;u16;1/100 A", "", "", `scale: 0.01, unit: "A"`},
 		{"Address;Name;Type;Unit\n0;a;u16;0.010s", "", "", `scale: 0.01, unit: "s"`},
@@ -140,9 +151,9 @@ func TestColumnsAndMisfits(t *testing.T) {
 		{"0;a;s16\n1;b;u16", "address=1 name=2", 2, "a: {register: 0, area: holding, format: int16"},
 		{"Pump\nID;Name;Type\n0;a;s16", "address=1", 1, `"ID" as address, "Name", "Type"`},
 		{"Address;X;X\n0;u16;s16", "type=3", 1, "format: int16"},
-		{header + "x;b;u16;;\n2;c;u16;;ten", "", 0, `problems [{3 "b": "x" is not an address } {4 "c": its scale: "ten" is not a number`},
+		{header + "x;b;u16;;\n2;c;u16;;ten", "", 0, `problems [{3 "b": "x" is not an address } {4 "c": its scale "ten" is not understood`},
 		{header + "1;b;u16;;ten", "scale=none", 2, `columns left out: "Scale"`},
-		{header + "1;b;u16;V/256;", "", 0, "may be a scale; --column unit=none"},
+		{header + "1;b;u16;V/256;", "", 0, "may be a scale"},
 		{header + "1;b;u16;V/256;", "unit=none", 2, ""},
 		{header + "Alarms;;;;\n1;b;u16;;", "", 2, `"Alarms" is left out`},
 		{header + strings.Repeat("1;b;u8;;\n", 9), "", 1, `{7 "b" is left out: the type "u8" is not supported (also 4 more rows)`},
@@ -164,6 +175,17 @@ func TestColumnsAndMisfits(t *testing.T) {
 	_, err := Parse([]byte(header), "Meter", Options{Columns: map[string]string{"name": "Name", "type": "2", "unit": "Einheit"}})
 	if want := `--column type: "Name" already has a role; --column unit: there is no column "Einheit"`; err == nil || !strings.Contains(err.Error(), want) {
 		t.Error(err)
+	}
+}
+
+// TestNoAdviceDropsAScale: without its column, a scale or an offset would be missing from every value.
+func TestNoAdviceDropsAScale(t *testing.T) {
+	for _, cells := range []string{"V;ten;;", "V/256;;;", "0.1 V;0.5;;", "V;;two;", "V;;;forty"} {
+		o := Options{Area: "holding", Columns: map[string]string{"decimals": "6", "offset": "7"}}
+		result, text, _ := convert(t, "Address;Name;Type;Unit;Scale;Decimals;Offset\n0;a;u16;"+cells, o)
+		if len(result.Problems) != 1 || strings.Contains(text, "=none") {
+			t.Errorf("%q: %s", cells, text)
+		}
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"banyan/internal/text/lazyregexp"
+	"banyan/internal/units"
 	"banyan/model"
 )
 
@@ -304,32 +305,72 @@ func (c *converter) readScale(p *point, row []model.Cell) (err error) {
 			return err
 		}
 	}
+	scaleUnit := ""
 	if text := c.cell(row, "scale"); text != "" {
-		if p.scale, err = c.decimal("scale", strings.TrimLeft(text, "xX×* ")); err != nil {
+		if p.scale, scaleUnit, err = c.resolution(strings.TrimLeft(text, "xX×* "), p.unit); err != nil {
 			return err
 		}
 		p.hasScale = true
 	} else if text := c.cell(row, "decimals"); text != "" && !strings.HasPrefix(p.format, "float") {
 		places, err := strconv.Atoi(text)
 		if err != nil || places < 0 || places > 9 {
-			return misfitf("%.40q is not a number of decimals; --column decimals=none ignores the column", text)
+			return misfitf("%.40q is not a number of decimals: write one from 0 to 9", text)
 		}
 		p.scale, p.scaleIsFactor = math.Pow10(-places), true
+	}
+	if scaleUnit != "" {
+		return p.resolveUnit(scaleUnit)
 	}
 	if unit, number, isFactor, found := splitUnit(p.unit); found && number == 1 {
 		p.unit = unit
 	} else if found {
 		agrees := p.scale == 1 || p.scale == number || p.scale == 1/number
 		if !agrees || number == 0 {
-			return misfitf("its unit %.40q and its scale disagree; --column unit=none or --column scale=none ignores one", p.unit)
+			return misfitf(unitDisagrees, p.unit)
 		}
 		p.scale = number
 		p.unit = unit
 		p.scaleIsFactor = isFactor
 		p.hasScale = true
 	} else if unitWithNumber.MatchString(p.unit) {
-		return misfitf("the number in its unit %.40q may be a scale; --column unit=none ignores the column", p.unit)
+		return misfitf("the number in its unit %.40q may be a scale: move it to a scale column", p.unit)
 	}
+	return nil
+}
+
+const unitDisagrees = "its unit %.40q and its scale disagree: correct one of them"
+
+// resolutionForm matches a number or a fraction, and optionally its unit, as in 10 Wh, 1/10 and 0.1 V/bit.
+var resolutionForm = lazyregexp.New(`^(-?[\d.,]+)(?: ?/ ?(\d+))? ?([\pL°%℃].*?)?(?i: ?(?:/|per) ?(?:bit|lsb|digit|count))?$`)
+
+// resolution reads the text of a scale. Its unit, if it has one, must be known, or be that of the row.
+func (c *converter) resolution(text, rowUnit string) (scale float64, unit string, err error) {
+	rowUnit, _, _, _ = splitUnit(rowUnit)
+	m := resolutionForm.FindStringSubmatch(text)
+	if m == nil || !slices.Contains([]string{"", rowUnit}, m[3]) && !units.Known(m[3]) {
+		m = []string{text, text, "", ""}
+	}
+	if scale, err = c.decimal("scale", m[1]); err != nil {
+		return 0, "", err
+	}
+	divisor, err := strconv.ParseUint(cmp.Or(m[2], "1"), 10, 64)
+	if err != nil || divisor == 0 {
+		return 0, "", misfitf("its scale %.40q is not a usable number", text)
+	}
+	return scale / float64(divisor), m[3], nil
+}
+
+// resolveUnit converts a scale that has a unit of its own, and so is the value of one raw count, to the row's unit.
+func (p *point) resolveUnit(scaleUnit string) error {
+	unit, number, _, _ := splitUnit(p.unit)
+	unit = cmp.Or(unit, scaleUnit)
+	zero, _ := units.Convert(0, scaleUnit, unit) // a scale is a difference, so 1 K is 1 °C
+	one, isCompatible := units.Convert(1, scaleUnit, unit)
+	scale, _ := strconv.ParseFloat(strconv.FormatFloat(p.scale*(one-zero), 'g', 12, 64), 64) // without rounding errors
+	if !isCompatible || scale == 0 || !slices.Contains([]float64{1, scale, 1 / scale}, number) {
+		return misfitf(unitDisagrees, p.unit)
+	}
+	p.scale, p.unit, p.scaleIsFactor = scale, unit, true
 	return nil
 }
 
@@ -338,8 +379,10 @@ func (c *converter) decimal(role, text string) (float64, error) {
 	switch {
 	case err != nil && strings.HasSuffix(strings.ToUpper(text), "SF"): // as SunSpec calls them
 		return 0, fmt.Errorf("its %s is in another register, %.40q", role, text)
+	case errors.Is(err, model.ErrAmbiguousNumber):
+		return 0, misfitf("its %s: %w", role, err)
 	case err != nil:
-		return 0, misfitf("its %s: %w; --column %[1]s=none ignores the column", role, err)
+		return 0, misfitf("its %s %.40q is not understood: write a number like 0.1", role, text)
 	}
 	size := math.Abs(v.Float64())
 	outOfRange := size > 1e30 || size != 0 && size < 1e-30
