@@ -220,7 +220,11 @@ func (r *reader) holdsReadings(column int) bool {
 	first := r.firstFilledCell(column)
 	texts, _ := r.distinct(column)
 	isSerial := len(first) >= serialDigits && strings.Trim(first, "0123456789") == "" && 2*len(texts) <= len(r.rows)
-	return slices.ContainsFunc(texts, isNumeric) && !isSerial && r.flagLevel(column) == ""
+	isReading := func(text string) bool {
+		number, _ := r.cutUnit(text)
+		return isNumeric(number)
+	}
+	return slices.ContainsFunc(texts, isReading) && !isSerial && r.flagLevel(column) == ""
 }
 
 // findValue finds the value column. A wide file has one for each of several variables.

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"banyan/internal/invalid"
@@ -56,6 +57,8 @@ type Options struct {
 type File struct {
 	Samples []Sample // sorted by time
 	Notes   []string // how the file was read
+
+	onChange bool // it has a row only where the value has changed
 }
 
 // Sample is one row of a file.
@@ -69,12 +72,13 @@ type Sample struct {
 type reader struct {
 	Options
 	File
-	table     *model.Sheet
-	unitRow   []model.Cell   // below the header, if there is one
-	fractions bool           // the times of day are fractions of a day, such as 0.25 for 06:00
-	unfolded  bool           // the file has a row for each day
-	titles    [][]model.Cell // the lines above the header
-	rows      [][]model.Cell // the rows that belong to the variable
+	table      *model.Sheet
+	unitRow    []model.Cell // below the header, if there is one
+	fractions  bool         // the times of day are fractions of a day, such as 0.25 for 06:00
+	isWorkbook bool
+	unfolded   bool           // the file has a row for each day
+	titles     [][]model.Cell // the lines above the header
+	rows       [][]model.Cell // the rows that belong to the variable
 
 	// The index of the column with each role, or -1. The column time has dates or timestamps; clock
 	// (the time of day) and offset (the time zone) complete it.
@@ -85,9 +89,10 @@ type reader struct {
 	flags      []int  // columns of yes and no, such as "estimated"
 	ignored    []int
 
-	contents  map[int]content   // by column
-	levels    map[string]string // the quality of each status in words
-	firstUnit string
+	contents    map[int]content   // by column
+	levels      map[string]string // the quality of each status in words
+	firstUnit   string
+	unitIsGiven bool // by --unit
 
 	// questions are what only the user can settle. Reading goes on with a guess, to find the others too.
 	questions                 []error
@@ -115,7 +120,7 @@ func Parse(source []byte, o Options) (*File, error) {
 	maps.Copy(r.levels, o.Statuses)
 	for _, step := range []func() error{
 		func() error { return r.open(source) }, r.assignFlags, r.findValue, r.findTimes, r.findQuality, r.selectTag, r.findUnit, r.findFactor, r.noteColumns,
-		r.dropEmptyRows, r.checkStatuses, r.readSamples, r.resolveDuplicates,
+		r.dropEmptyRows, r.checkStatuses, r.checkErrorCodes, r.readSamples, r.resolveDuplicates,
 	} {
 		if err := step(); err != nil {
 			r.ask(err)
@@ -125,6 +130,7 @@ func Parse(source []byte, o Options) (*File, error) {
 	if len(r.questions) > 0 {
 		return nil, invalid.Input("", "%w", errors.Join(r.questions...))
 	}
+	r.onChange = r.isNamed(r.time, []string{"lastchanged"})
 	return &r.File, nil
 }
 
@@ -174,6 +180,8 @@ func (r *reader) readSamples() error {
 func (r *reader) resolveDuplicates() error {
 	unique := r.Samples[:1]
 	mayRepeatHour := false
+	first := r.timeText(r.rows[0])
+	hasOnlyDates := isTime(first) && !strings.Contains(first, ":")
 	for _, s := range r.Samples[1:] {
 		last := &unique[len(unique)-1]
 		oneIsGap := s.Wire.GetQuality() == gap || last.Wire.GetQuality() == gap
@@ -187,6 +195,9 @@ func (r *reader) resolveDuplicates() error {
 			mayRepeatHour = true
 		case r.Duplicates == "" && oneIsGap && r.Empty == "":
 			return invalid.Input("", "line %d: it has the time of line %d, and only one of them has a value: give --empty skip, or --duplicates first or last", s.line, last.line)
+		case r.Duplicates == "" && hasOnlyDates:
+			return invalid.Input("", "line %d: it has the date of line %d, and no time of day. If a column has the hour, write it like 01:00. If they are different variables, "+
+				"give --tag-column and --tag; otherwise choose with --duplicates first or last", s.line, last.line)
 		case r.Duplicates == "":
 			return invalid.Input("", "line %d: it has the time of line %d, and another value or quality. If they are different variables, give --tag-column and --tag; "+
 				"otherwise choose with --duplicates first or last", s.line, last.line)
@@ -205,8 +216,9 @@ func (r *reader) resolveDuplicates() error {
 }
 
 // DefaultHold is three times the median interval between samples, so that one or two missing samples
-// make no gap.
-func DefaultHold(samples []Sample) time.Duration {
+// make no gap. In a file of changes it is the longest interval.
+func (f *File) DefaultHold() time.Duration {
+	samples := f.Samples
 	var distances []time.Duration
 	for i := 1; i < len(samples); i++ {
 		if d := samples[i].at.Sub(samples[i-1].at); d >= time.Millisecond {
@@ -217,6 +229,9 @@ func DefaultHold(samples []Sample) time.Duration {
 		return 15 * time.Minute
 	}
 	slices.Sort(distances)
+	if f.onChange {
+		return distances[len(distances)-1]
+	}
 	return 3 * distances[len(distances)/2]
 }
 

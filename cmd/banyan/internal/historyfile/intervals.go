@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"banyan/internal/text/dialect"
 	"banyan/internal/text/lazyregexp"
 	"banyan/model"
 )
@@ -53,6 +54,13 @@ func (r *reader) holdsClocks(column int) bool {
 	isClock := onlyClock.MatchString(text) && (strings.Contains(text, ":") || namedAsTime)
 	isDayFraction := namedAsTime && len(r.columnsNamed(timeNames)) > 1 && dayFraction.MatchString(text)
 	return isClock && column != r.key || isDayFraction
+}
+
+// holdsZones reports whether a column has time zones. EST in a column of statuses means estimated.
+func (r *reader) holdsZones(column int) bool {
+	texts, _ := r.distinct(column)
+	hasOnlyZones := !slices.ContainsFunc(texts, func(text string) bool { return !dialect.IsZone(text) })
+	return r.isNamed(column, offsetNames) || hasOnlyZones && !r.isNamedAsStatus(column) && !r.isNamed(column, tagNames)
 }
 
 // dateColumns returns the columns that may have the dates of the value column.
@@ -103,7 +111,7 @@ func (r *reader) namesEdge(column int, words []string) bool {
 // findTimes finds the column of timestamps, or one of dates and one of times of day, or two of those for
 // the start and the end of an interval.
 func (r *reader) findTimes() error {
-	if offsets := r.columnsNamed(offsetNames); len(offsets) == 1 {
+	if offsets := r.unassignedColumns(r.holdsZones); len(offsets) == 1 {
 		r.offset = offsets[0]
 	}
 	clocks := r.ofOwnTable(r.unassignedColumns(r.holdsClocks))
@@ -181,13 +189,15 @@ const atStart, atEnd = "start", "end"
 // day, and is not after the start, is on the next day.
 func (r *reader) edgeOf(row []model.Cell, at moment, isEnd bool) (stamp, error) {
 	s, err := r.stampOf(row, at, isEnd)
-	if err != nil || !isEnd || r.start.date != at.date {
+	if err != nil || !isEnd {
 		return s, err
 	}
 	start, err := r.stampOf(row, r.start, false)
-	if start.date == s.date && start.clock-s.clock > time.Hour { // less is the change from summer time
+	isSameDay := start.date == s.date
+	if isSameDay && r.start.date == at.date && start.clock-s.clock > time.Hour { // less is the change from summer time
 		s.clock += 24 * time.Hour
 	}
+	s.endsInterval = isSameDay && start.clock < s.clock
 	return s, err
 }
 
@@ -197,13 +207,30 @@ func endDaysAtMidnight(stamps []stamp) (moved bool) {
 	for i := 2; i < len(stamps); i++ {
 		s, last, before := &stamps[i], stamps[i-1], stamps[i-2]
 		isSameDay := s.instant.IsZero() && s.date == last.date && s.date == before.date
-		followsEvening := last.clock >= 18*time.Hour && before.clock < last.clock
+		followsEvening := last.clock >= evening && before.clock < last.clock
 		if isSameDay && s.clock == 0 && followsEvening {
 			s.clock, moved = 24*time.Hour, true
 		}
 	}
 	return moved
 }
+
+// checkDayTotals refuses a date without a time of day that follows the times of its own day, as a subtotal does.
+// A workbook's midnight looks the same, so there an evening before it is the end of the day.
+func (r *reader) checkDayTotals(stamps []stamp) error {
+	for i := 2; i < len(stamps) && r.clock < 0; i++ {
+		s, last, before := stamps[i], stamps[i-1], stamps[i-2]
+		isSameDay := s.instant.IsZero() && s.date == last.date && s.date == before.date
+		isDate := s.clock == 0 && len(r.timeText(r.rows[i])) < len(r.timeText(r.rows[i-1]))
+		isMidnight := (r.isWorkbook || s.serial) && last.clock >= evening
+		if isSameDay && isDate && before.clock < last.clock && !isMidnight {
+			return invalidRow(r.rows[i], "%.40q has no time of day, and may be the total of the rows above it: remove such rows, or write 24:00", r.timeText(r.rows[i]))
+		}
+	}
+	return nil
+}
+
+const evening = 18 * time.Hour
 
 // dropTotals leaves out the rows of a day or more that begin together with a shorter one. Some exports
 // have those totals between their quarter hours.

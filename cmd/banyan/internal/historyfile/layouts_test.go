@@ -56,10 +56,10 @@ func TestTablesAreFoundAsAPersonWould(t *testing.T) {
 		{"time;value;Validation status¶2025-11-13;1;Valid¶2025-11-14;2;Estimated¶2025-11-15;3;Messwert ungültig", Options{}, "11-13T00:00=1 11-14T00:00=2/uncertain 11-15T00:00=3/bad"},
 		{"time;value;;¶2025-11-13;1;;¶2025-11-14;2;berechnet;", Options{}, "11-13T00:00=1 11-14T00:00=2/uncertain"},
 		{"time;a;Geschat?;b;Geschat?¶2025-11-13;1;N;2;Y", Options{Column: "b"}, "11-13T00:00=2/uncertain"},
-		{"time;value;Herkunft¶2025-11-13;1;Fernablesung¶2025-11-14;2;geschätzt", Options{}, `--status "Fernablesung=good"`},
+		{"time;value;Herkunft¶2025-11-13;1;Fernablesung¶2025-11-14;2;geschätzt", Options{}, `--status "Fernablesung=uncertain"`},
 		{"time;value;Herkunft¶2025-11-13;1;Fern¶2025-11-14;2;geschätzt", Options{Statuses: map[string]string{"Fern": good}}, "11-13T00:00=1 11-14T00:00=2/uncertain"},
 		{"time;value;Art¶2025-11-13;1;M¶2025-11-14;2;E", Options{Statuses: map[string]string{"M": good, "E": uncertain}}, "11-13T00:00=1 11-14T00:00=2/uncertain"},
-		{"time;value;status¶2025-11-13;1;not valid", Options{}, `--status "not valid=good"`},
+		{"time;value;status¶2025-11-13;1;not valid", Options{}, `--status "not valid=uncertain"`},
 		{"time;value;status¶2025-11-13;1;E", Options{Statuses: map[string]string{"E": uncertain}}, "11-13T00:00=1/uncertain"},
 
 		// Tags and roles.
@@ -71,6 +71,66 @@ func TestTablesAreFoundAsAPersonWould(t *testing.T) {
 		got := read(c.source, c.o)
 		if isError := strings.HasPrefix(got, "line "); got != c.want && (!isError || !strings.Contains(got, c.want)) {
 			t.Errorf("%s:\ngot  %s\nwant %s", c.source, got, c.want)
+		}
+	}
+}
+
+func TestNothingThatChangesTheMeaningIsPassedOver(t *testing.T) {
+	kWh, kW, celsius := Options{VariableUnit: "kWh"}, Options{VariableUnit: "kW"}, Options{VariableUnit: "°C"}
+	local := berlin(t)
+	const autumn = "Datum;von;bis;Wert¶26.10.2025;01:30;02:00;1¶26.10.2025;02:00;02:30;2¶26.10.2025;02:30;END;3¶26.10.2025;02:00;02:30;4¶26.10.2025;02:30;03:00;5¶26.10.2025;03:00;03:30;6"
+	const halves = "10-26T00:00=1 10-26T00:30=2 10-26T01:00=3 10-26T01:30=4 10-26T02:00=5 10-26T02:30=6"
+	for _, c := range []struct {
+		source string
+		o      Options
+		want   string
+	}{
+		// Units.
+		{"time,value¶2025-11-13,1500¶¶All values in Wh.", kWh, "may be in Wh"},
+		{"time,value,type¶2025-11-13,1,Import (kW)", kWh, `"type" names kW`},
+		{"time,value,_measurement¶2025-11-13,1500,W", kW, "may be in W"},
+		{"time,TempF¶2025-11-13,68", celsius, "may be in °F"},
+		{"time,Temperature_Fahrenheit¶2025-11-13,32", celsius, "11-13T00:00=0"},
+		{"time,\"Мощность, Вт\"¶2025-11-13,1500", kW, "11-13T00:00=1.5"},
+		{"time,a,place¶2025-11-13,980 W,x¶2025-11-14,1.20 kW,y", kW, "11-13T00:00=0.98 11-14T00:00=1.2"},
+		{"time,value¶2025-11-13,45%", Options{VariableUnit: "%"}, "11-13T00:00=45"},
+		{"time,value¶2025-11-13,980 W¶2025-11-14,1.2 kW", Options{}, "the unit changes"},
+		{"time,Temperature (0.1 °C)¶2025-11-13,213", Options{VariableUnit: "°C", Unit: "0.1 °C"}, "11-13T00:00=21.3"},
+		{"TOA5,Met,CR1000¶TIMESTAMP,RECORD,Air¶TS,RN,Deg F¶,,Avg¶2025-11-13,0,68", Options{VariableUnit: "°C", Column: "Air"}, "11-13T00:00=20"},
+
+		// Times.
+		{"Date,Time,AM/PM,value¶2025-11-13,11:00,AM,1¶2025-11-13,1:00,PM,2", Options{}, "11-13T11:00=1 11-13T13:00=2"},
+		{"time,value¶2025-11-1l 09:00,5¶2025-11-13 10:00,1", Options{}, "line 2: \"2025-11-1l 09:00\" is not a time"},
+		{"time,value¶Invalid date,5¶2025-11-13 10:00,1", Options{}, `line 2: "Invalid date" is not a time`},
+		{"time,value¶2025-11-13 10:00,1¶2025-11-13 1", Options{}, `line 3: "2025-11-13 1" is not a time`},
+		{"\"Time, GMT-05:00\",value¶2025-07-13 10:00,1", Options{}, "07-13T15:00=1"},
+		{"Time zone: America/New_York¶time,value¶2025-07-13 10:00,1", Options{Zone: local}, "is in America/New_York, and --zone is Europe/Berlin"},
+		{"time,tz_cd,value¶2025-11-13 10:00,EST,1", Options{Zone: time.UTC}, "EST is not what UTC has"},
+		{"time,tz_cd,value¶2025-11-13 10:00,CET,1", Options{Zone: local}, "11-13T09:00=1"},
+		{"time,value,status¶2025-11-13,1,EST", Options{}, "11-13T00:00=1/uncertain"},
+		{"time,value¶2025-11-13 22:00,1¶2025-11-13 23:00,2¶2025-11-13,3", Options{}, "line 4: \"2025-11-13\" has no time of day"},
+		{"time,value¶2025-11-10,1¶13/10/2025,2", Options{}, "may have swapped its day and month"},
+		{strings.Replace(autumn, "END", "03:00", 1), Options{Zone: local, At: atEnd}, halves},
+		{strings.Replace(autumn, "END", "02:00", 1), Options{Zone: local, At: atEnd}, halves},
+
+		// Values.
+		{"time,Direction,kWh¶2025-11-13,Import,1¶2025-11-14,Export,2", kWh, `"Direction" names several variables`},
+		{"time,value¶2025-11-13,5¶2025-11-14,-9999", Options{}, "--status=-9999=gap"},
+		{"time,value¶2025-11-13,5¶2025-11-14,-9999", Options{Statuses: map[string]string{"-9999": gap}}, "11-13T00:00=5 11-14T00:00=/gap"},
+		{"time,value¶2025-11-13,-12000¶2025-11-14,-9999", Options{}, "11-13T00:00=-12000 11-14T00:00=-9999"},
+	} {
+		got := read(c.source, c.o)
+		if isError := strings.HasPrefix(got, "line "); got != c.want && (!isError || !strings.Contains(got, c.want)) {
+			t.Errorf("%s:\ngot  %s\nwant %s", c.source, got, c.want)
+		}
+	}
+}
+
+func TestChangesHoldUntilTheNext(t *testing.T) {
+	for column, want := range map[string]time.Duration{"last_changed": 8 * time.Hour, "time": 3 * time.Minute} {
+		rows := column + ",value\n2025-11-13T10:00Z,1\n2025-11-13T10:01Z,2\n2025-11-13T10:02Z,3\n2025-11-13T18:02Z,4"
+		if file, err := Parse([]byte(rows), Options{Type: model.TypeFloat64}); err != nil || file.DefaultHold() != want {
+			t.Errorf("%s: %v, want a hold of %s", column, err, want)
 		}
 	}
 }

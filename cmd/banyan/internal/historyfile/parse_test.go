@@ -136,7 +136,7 @@ func TestAnAmbiguousFileIsRefusedWithItsLineAndAFlag(t *testing.T) {
 		{"time,value,quality¶2025-11-13,1,perhaps", Options{}, 2, "--quality-column"},
 		{"time,value¶2025-11-13,1¶2025-11-13,2", Options{}, 3, "--duplicates"},
 		{"time,Power [kWh]¶2025-11-13,1", Options{VariableUnit: "W"}, 1, "--unit"},
-		{"Time zone: UTC+1¶time,value¶2025-11-13,1", Options{}, 1, "--zone"},
+		{"Time zone: CET¶time,value¶2025-11-13,1", Options{}, 1, "--zone"},
 		{"date,value,runtime¶2025-11-13,1,8:30¶2025-11-14,2,7:00", Options{}, 1, "--time-column"},
 		{"Time (CET),value¶2025-11-13,1", Options{}, 1, "--zone"},
 		{"Time (UTC),value¶2025-11-13,1", local, 1, "--zone"},

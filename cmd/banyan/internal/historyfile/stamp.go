@@ -19,6 +19,8 @@ type stamp struct {
 	serial  bool          // the date is a spreadsheet's day number, read in the 1900 date system
 	clock   time.Duration // the time of day
 	zone    string        // an offset, an abbreviation, or empty
+
+	endsInterval bool // its row begins earlier on the same day's clock
 }
 
 // Parts of the patterns below.

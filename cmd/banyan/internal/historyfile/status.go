@@ -50,11 +50,15 @@ func statusPhrase(text string) string {
 	return ""
 }
 
+func (r *reader) isNamedAsStatus(column int) bool {
+	names := slices.Concat(qualityNames, statusNames)
+	return r.isNamed(column, names) || slices.ContainsFunc(wordsOf(r.table.Header[column].Text), func(word string) bool { return slices.Contains(names, word) })
+}
+
 // isStatus reports whether a column says how far values can be trusted: by its name, by all its texts, or by
 // any that casts doubt on a value.
 func (r *reader) isStatus(column int) bool {
-	names := slices.Concat(qualityNames, statusNames)
-	if r.isNamed(column, names) || slices.ContainsFunc(wordsOf(r.table.Header[column].Text), func(word string) bool { return slices.Contains(names, word) }) {
+	if r.isNamedAsStatus(column) {
 		return true
 	}
 
@@ -147,7 +151,7 @@ func (r *reader) checkStatuses() error {
 	}
 	if first != nil {
 		r.ask(invalidRow(first, "%s has statuses that are not understood (%s): say what each means, like --status %q, or give --quality-column none",
-			r.quotedName(r.quality), quoteFirstFew(unknown), unknown[0]+"=good"))
+			r.quotedName(r.quality), quoteFirstFew(unknown), unknown[0]+"=uncertain"))
 	}
 	return nil
 }

@@ -32,6 +32,7 @@ func (r *reader) open(source []byte) error {
 	} else if err != nil {
 		return sheet.WithFlag(err)
 	}
+	r.isWorkbook = sheet.IsWorkbook(source)
 	if r.table, err = model.SplitSheet(text, wanted); err != nil {
 		return err
 	}
@@ -48,6 +49,7 @@ func (r *reader) open(source []byte) error {
 		return err
 	}
 	r.unfoldDays()
+	r.joinHalfDays()
 	r.table.Rows = r.rows
 	return nil
 }
@@ -72,11 +74,30 @@ func (r *reader) selectLines(records [][]model.Cell) (above, body [][]model.Cell
 		start += 1 + max(slices.IndexFunc(records[start+1:], isData), 0)
 	}
 
+	for start > from && r.hasIllegibleTime(records[:start]) {
+		start--
+	}
+
 	top := start
 	for top > 0 && top <= from && isData(records[top-1]) {
 		top--
 	}
 	return records[:top], records[start:]
+}
+
+// hasIllegibleTime reports whether the last of the rows above a table is not its header, but data with a mistyped time.
+func (r *reader) hasIllegibleTime(above [][]model.Cell) bool {
+	row := above[len(above)-1]
+	if r.key >= len(row) || !slices.ContainsFunc(textsOf(row), isNumber) {
+		return false
+	}
+	isBelowHeader := len(above) > 1 && r.namesTimes(above[len(above)-2])
+	return r.mayHaveTime(row) && !isNumber(row[r.key].Text) || isBelowHeader && row[r.key].Text != ""
+}
+
+// namesTimes reports whether a row has a usual name above the column of times, and names beside it.
+func (r *reader) namesTimes(row []model.Cell) bool {
+	return filled(row) > 1 && r.key < len(row) && slices.Contains(timeNames, normalizeName(row[r.key].Text)) && isText(row)
 }
 
 // findKeyColumn finds the column with most times, and returns a test for a row of data. Numbers count as times
@@ -150,6 +171,14 @@ func (r *reader) readHeader(above, body [][]model.Cell) {
 		at--
 	}
 
+	// Loggers write rows of units and of formats below the names.
+	for i := at - 1; i >= max(at-2, 0); i-- {
+		isHeader := r.namesTimes(above[at]) && above[at][r.key].Text != "TS" // the unit of Campbell's timestamps
+		if !isHeader && r.namesTimes(above[i]) && len(above[i]) == len(above[at]) {
+			at, r.unitRow = i, above[i+1]
+		}
+	}
+
 	// A header of several rows may end with what its columns have in common.
 	for i := at - 1; i >= 0 && above[i][0].Text == "" && above[at][0].Text == ""; i-- {
 		if distinctCells(above[i]) > distinctCells(above[at]) {
@@ -185,6 +214,7 @@ func (r *reader) readBody(body [][]model.Cell) error {
 		end--
 	}
 	if end < len(body) {
+		r.titles = slices.Concat(body[end:], r.titles) // it may name a unit or a zone too
 		r.note(fmt.Sprintf("From line %d on, the file has totals or remarks, which are left out.", body[end][0].Line))
 	}
 
@@ -225,38 +255,5 @@ func (r *reader) isFooter(row, above []model.Cell) bool {
 	label := cmp.Or(textsOf(row)...)
 	isApart := row[0].Record > above[0].Record+1 && r.key < len(row) && row[r.key].Text == ""
 	isUnlabelled := isApart && !slices.ContainsFunc(textsOf(row), isTimeOrInterval)
-	return slices.Contains(totalNames, normalizeName(label)) || isUnlabelled || isText(row)
-}
-
-// unfoldDays turns a table with a row for each day, and a column for each time of day, into one with a row
-// for each of its values.
-func (r *reader) unfoldDays() {
-	var clocks, others []int
-	for i, c := range r.table.Header {
-		if from, _, _ := cutInterval(c.Text); strings.Contains(from, ":") && onlyClock.MatchString(from) {
-			clocks = append(clocks, i)
-		} else {
-			others = append(others, i)
-		}
-	}
-	if len(clocks) < max(len(others), 2) {
-		return
-	}
-
-	unfold := func(row []model.Cell, clock, value string) (cells []model.Cell) {
-		for _, i := range others {
-			cells = append(cells, row[i])
-		}
-		return append(cells, model.Cell{Text: clock, Line: row[0].Line}, model.Cell{Text: value, Line: row[0].Line})
-	}
-	var rows [][]model.Cell
-	for _, row := range r.rows {
-		for _, i := range clocks {
-			rows = append(rows, unfold(row, r.table.Header[i].Text, row[i].Text))
-		}
-	}
-	r.note(fmt.Sprintf("Each row is a day, with %d times of day as its columns.", len(clocks)))
-	r.table.Header = unfold(r.table.Header, "time", "value")
-	r.rows, r.unitRow, r.key = rows, nil, max(slices.Index(others, r.key), 0)
-	r.unfolded = true
+	return slices.Contains(totalNames, normalizeName(label)) || isUnlabelled || isText(row) && !r.mayHaveTime(row)
 }

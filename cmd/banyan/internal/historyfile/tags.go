@@ -10,7 +10,7 @@ import (
 )
 
 var tagNames = strings.Fields(`tag tagname tagid tagindex tagpath name point pointname pointid item itemid itemname nodeid variable varname signal sensor
-	sensorid entityid metric channel series parameter measurement field path device deviceid meter meterid datapoint datenpunkt messstelle zähler kanal`)
+	sensorid entityid metric channel series parameter measurement field path device deviceid meter meterid datapoint datenpunkt messstelle zähler kanal direction richtung richting`)
 
 // isWide reports whether the file has one column per variable. In such a file the value column is
 // named after its variable, instead of having a generic name such as "value".

@@ -80,10 +80,14 @@ func (r *reader) readStamps() ([]stamp, error) {
 			return nil, err
 		}
 	}
-	if r.start == noMoment && endDaysAtMidnight(stamps) {
+	if r.start != noMoment {
+		return stamps, nil
+	}
+	err := r.checkDayTotals(stamps)
+	if endDaysAtMidnight(stamps) {
 		r.note("00:00 after the evening of its own date is the end of that day.")
 	}
-	return stamps, nil
+	return stamps, err
 }
 
 // readTimes returns the time of each row, or zero for a row that is to be left out.
@@ -108,6 +112,7 @@ func (r *reader) readTimes() ([]time.Time, error) {
 	times := make([]time.Time, len(stamps))
 	later := make([]time.Time, len(stamps)) // the second instant of a time in a repeated hour
 	zones := map[string]*time.Location{}
+	var shortened []int
 	for i, s := range stamps {
 		times[i] = s.instant
 		if !s.instant.IsZero() {
@@ -123,11 +128,22 @@ func (r *reader) readTimes() ([]time.Time, error) {
 				wall = wall.AddDate(0, 0, 1462)
 			}
 		}
+
+		// An interval that ends at 03:00 can lie in either pass of the repeated hour, so its last moment is resolved.
+		if s.endsInterval && s.zone == "" && len(instants(wall.Add(-1), r.Zone)) > 1 {
+			wall = wall.Add(-1)
+			shortened = append(shortened, i)
+		}
 		if times[i], later[i], err = r.resolveInstant(r.rows[i], wall, s.zone, zones); err != nil {
 			return nil, err
 		}
 	}
-	return times, r.resolveRepeatedHours(times, later)
+
+	err = r.resolveRepeatedHours(times, later)
+	for _, i := range shortened {
+		times[i] = times[i].Add(1)
+	}
+	return times, err
 }
 
 // chooseOrder returns the one order of day, month and year that fits all rows.
@@ -152,6 +168,13 @@ func (r *reader) chooseOrder(stamps []stamp) (string, error) {
 			return "", invalidRow(r.rows[i], "%.40q is no date, or not in the order of the others (see --date-order)", r.rows[i][r.time].Text)
 		}
 	}
+	isConverted := func(s stamp) bool {
+		return slices.Equal(s.orders, []string{"ymd"}) && s.date[2] <= 12 && s.date[1] != s.date[2]
+	}
+	if i := slices.IndexFunc(stamps, isConverted); ambiguous && i >= 0 {
+		return "", invalidRow(r.rows[i], "%.40q is written unlike other dates, so a spreadsheet may have swapped its day and month: use the original file", r.rows[i][r.time].Text)
+	}
+
 	// If several orders remain, they must all give the same dates.
 	for i, s := range stamps {
 		for _, other := range orders[1:] {
@@ -170,8 +193,8 @@ func (r *reader) chooseOrder(stamps []stamp) (string, error) {
 	return orders[0], nil
 }
 
-// checkHeaderZone returns an error if some times have no zone, and neither --zone gives one nor does
-// the header or a title line say UTC. It is also an error if that says UTC and --zone says otherwise.
+// checkHeaderZone takes the zone that the header or a title line states, for times that have none. It returns
+// an error if neither that nor --zone gives one, or if they differ.
 func (r *reader) checkHeaderZone(stamps []stamp) error {
 	column := max(r.time, r.clock)
 	m := headerZone.FindStringSubmatch(r.table.Header[r.time].Text + " " + r.table.Header[column].Text)
@@ -190,16 +213,41 @@ func (r *reader) checkHeaderZone(stamps []stamp) error {
 		return nil
 	}
 
-	switch isUTC := m != nil && (strings.EqualFold(m[1], "utc") || strings.EqualFold(m[1], "gmt")); {
-	case m == nil && r.Zone == nil:
+	if m == nil && r.Zone == nil {
 		row := r.rows[zoneless]
 		return invalidRow(row, "%.40q has no time zone: give --zone, like Europe/Berlin, +01:00 or UTC", r.timeText(row))
-	case isUTC && r.Zone != nil && r.Zone != time.UTC:
-		return invalid.Input("", "line %d: %s is in UTC, and --zone is %s: leave it out", line, where, r.Zone)
-	case !isUTC && r.Zone == nil:
+	} else if m == nil {
+		return nil
+	}
+
+	switch stated := exactZone(m[1]); {
+	case stated == nil && r.Zone == nil:
 		return invalid.Input("", "line %d: %s is not in UTC: give --zone, like Europe/Berlin or +01:00", line, where)
+	case stated == nil:
+	case r.Zone == nil:
+		r.Zone = stated
+	case !haveSameClocks(stated, r.Zone):
+		return invalid.Input("", "line %d: %s is in %s, and --zone is %s: leave it out", line, where, stated, r.Zone)
 	}
 	return nil
+}
+
+// exactZone returns the zone that a file states, or nil for an abbreviation or a word such as "local".
+func exactZone(name string) *time.Location {
+	if strings.EqualFold(name, "utc") || strings.EqualFold(name, "gmt") {
+		return time.UTC
+	}
+	if zone, err := ParseZone(name); err == nil && strings.ContainsAny(name, "+-/") {
+		return zone
+	}
+	return nil
+}
+
+func haveSameClocks(a, b *time.Location) bool {
+	noon := func(month time.Month, zone *time.Location) int64 {
+		return time.Date(time.Now().Year(), month, 1, 12, 0, 0, 0, zone).Unix()
+	}
+	return noon(time.January, a) == noon(time.January, b) && noon(time.July, a) == noon(time.July, b)
 }
 
 // instants returns the instants at which the clocks of a zone show the time wall. There is usually

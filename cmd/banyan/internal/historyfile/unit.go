@@ -2,7 +2,6 @@ package historyfile
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -19,12 +18,13 @@ var (
 	// unitSpellings are what exports write for the units of meters, in lower case.
 	unitSpellings = map[string]string{
 		"wh": "Wh", "kwh": "kWh", "mwh": "MWh", "kw": "kW", "m3": "m³", "watt": "W", "watts": "W", "kilowatt": "kW", "kilowatts": "kW",
-		"wattstunden": "Wh", "kilowattstunden": "kWh", "вт·ч": "Wh", "квт·ч": "kWh", "liter": "l", "liters": "l", "litre": "l", "litres": "l",
+		"wattstunden": "Wh", "kilowattstunden": "kWh", "вт": "W", "квт": "kW", "м3": "m³", "вт·ч": "Wh", "квт·ч": "kWh", "liter": "l", "liters": "l", "litre": "l", "deg c": "°C", "deg f": "°F", "litres": "l",
 	}
 	// localUnits cannot be converted, since their sizes differ between places.
 	localUnits = strings.Fields(`therm therms btu kbtu mmbtu ccf mcf hcf gal gallon gallons kgal ton tons kcal gcal гкал`)
 
 	wattHours   = lazyregexp.New(`(?i)(?:(k)ilo)?watt[- ]?hours?`)
+	degrees     = lazyregexp.New(`(?i)(?:temp\pL*|deg|degrees|[\s_(\[])([fc])[)\]]?$|(f)ahrenheit|(c)elsius`)
 	inBrackets  = lazyregexp.New(`[(\[]([^()\[\]]*)[)\]]`)
 	scaleWord   = lazyregexp.New(`(?i)\b(?:x?0[.,]0*1|x?10+|1[.,]000|[km]|tsd|thousands?|mio|millions?)\b`)
 	unitAtEnd   = lazyregexp.New(`\s(?:in|en) (\S+)$`)
@@ -69,12 +69,15 @@ func (r *reader) findUnit() error {
 		columns = []int{r.tag}
 	}
 
-	switch {
+	r.unitIsGiven = r.Unit != ""
+	switch _, inCell := r.cutUnit(r.firstFilledCell(r.value)); {
 	case r.Unit != "":
 	case len(columns) == 1:
 		r.unit = columns[0]
 		r.note("Units are from " + r.quotedName(r.unit) + ".")
 	case r.VariableUnit == "":
+	case inCell != "":
+		r.note("Units are from the cells.")
 	case len(columns) > 1:
 		r.ask(invalidRow(r.table.Header, "it is unclear which of the columns %s has the unit of the values: give it with --unit", r.quotedNames(columns)))
 	case r.value < len(r.unitRow) && strings.Trim(r.unitRow[r.value].Text, "[]()-") != "":
@@ -102,6 +105,12 @@ func (r *reader) findUnitInHeader() {
 	}
 
 	where, row := "the column "+r.quotedName(r.value), r.table.Header
+	for i := 0; i < len(r.table.Header) && unit == ""; i++ { // one text in all rows may describe them, like "Import (kW)"
+		if texts, _ := r.distinct(i); len(texts) == 1 && (i == r.tag || !r.hasRole(i)) && !isNumeric(texts[0]) {
+			unit, _ = r.unitIn(texts[0])
+			where, certain = "the column "+r.quotedName(i), false
+		}
+	}
 	for _, title := range slices.Backward(r.titles) {
 		if unit != "" {
 			break
@@ -136,6 +145,9 @@ func reversed(texts []string) []string {
 func (r *reader) unitIn(name string) (unit string, certain bool) {
 	var fitting, others []string
 	name = norm.NFKC.String(name) // （ and ㎾ become ( and kW
+	if m := degrees.FindStringSubmatch(name); m != nil && units.Compatible("K", r.VariableUnit) {
+		return "°" + strings.ToUpper(m[1]+m[2]+m[3]), m[1] == ""
+	}
 	tokens := nameToken.FindAllString(wattHours.ReplaceAllString(name, "${1}Wh"), -1)
 	for i, token := range tokens {
 		found := cmp.Or(spelledUnit(token), spelledUnit(token[strings.LastIndex(token, "/")+1:]))
@@ -178,52 +190,4 @@ func scaleOf(name, unit string) string {
 		}
 	}
 	return ""
-}
-
-// convert applies a row's factor to a number, and converts it to the variable's unit.
-func (r *reader) convert(row []model.Cell, value model.Value) (model.Value, error) {
-	if value.Type() != model.TypeFloat64 && value.Type() != model.TypeInt64 {
-		return value, nil
-	}
-	unit := r.Unit
-	if r.unit >= 0 {
-		unit = row[r.unit].Text
-		if unit != "" && unit != "-" {
-			r.firstUnit = cmp.Or(r.firstUnit, unit)
-		}
-		changes := unit != "" && unit != r.firstUnit
-		if r.VariableUnit == "" && changes {
-			return value, invalidRow(row, "the unit changes from %.20q to %.20q, and the variable has none to convert to: give --unit to take the numbers as they are", r.firstUnit, unit)
-		}
-	}
-	if unit == "" || unit == "-" || r.VariableUnit == "" {
-		unit = r.VariableUnit
-	}
-	if unit == r.VariableUnit && r.factor < 0 && value.Type() == r.Type {
-		return value, nil
-	}
-
-	n := value.Float64() + float64(value.Int64())
-	if r.factor >= 0 {
-		factor, err := r.table.Value(model.TypeFloat64, r.factor, row[r.factor].Text)
-		if err != nil || factor.IsNone() {
-			return value, invalidRow(row, "the factor %.20q is not a number (see --ignore)", row[r.factor].Text)
-		}
-		n *= factor.Float64()
-	}
-	n, ok := units.Convert(n, cmp.Or(spelledUnit(unit), unit), cmp.Or(spelledUnit(r.VariableUnit), r.VariableUnit))
-	if !ok {
-		return value, invalidRow(row, "the file's unit %.20q cannot be converted to the variable's, %q: if that is not the unit of the numbers, give it with --unit", unit, r.VariableUnit)
-	}
-	if unit != r.VariableUnit {
-		r.note("Values are converted from " + unit + " to " + r.VariableUnit + ".")
-	}
-
-	if r.Type == model.TypeFloat64 {
-		return model.Float64(n), nil
-	}
-	if math.Abs(n-math.Round(n)) > 1e-6 || max(math.Abs(n), math.Abs(float64(value.Int64()))) >= 1<<53 {
-		return value, invalidRow(row, "%s %s is not a whole number of %s that can be stored exactly", value, unit, r.VariableUnit)
-	}
-	return model.Int64(int64(math.Round(n))), nil
 }

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 
+	"banyan/internal/text/lazyregexp"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
@@ -24,6 +26,10 @@ var (
 // quality of wire to gap or bad.
 func (r *reader) readValue(row []model.Cell, wire *apiv1.HistorySample) (value model.Value, err error) {
 	text := row[r.value].Text
+	if level := r.Statuses[text]; (level == gap || level == bad) && errorCode.MatchString(text) {
+		wire.Quality, text = level, ""
+	}
+	text, unit := r.cutUnit(text)
 	isGood := cmp.Or(wire.GetQuality(), good) == good
 	switch lower := strings.ToLower(text); {
 	case text == "", r.Type != model.TypeString && slices.Contains(noValues, lower):
@@ -31,7 +37,7 @@ func (r *reader) readValue(row []model.Cell, wire *apiv1.HistorySample) (value m
 		wire.Quality, isGood = bad, false
 	default:
 		value, err = r.parseValue(r.Type, text)
-		mayConvert := r.Unit != "" || r.unit >= 0 || r.factor >= 0
+		mayConvert := r.Unit+unit != "" || r.unit >= 0 || r.factor >= 0
 		if err != nil && r.Type == model.TypeInt64 && mayConvert { // 1.5 kWh is a whole number of Wh
 			value, err = r.parseValue(model.TypeFloat64, text)
 		}
@@ -48,7 +54,41 @@ func (r *reader) readValue(row []model.Cell, wire *apiv1.HistorySample) (value m
 	case value.IsNone() && isGood:
 		wire.Quality = gap
 	}
-	return r.convert(row, value)
+	return r.convert(row, value, unit)
+}
+
+var (
+	numberWithUnit = lazyregexp.New(`^([-+−]?[\d.,' ]*\d)[ \x{a0}]?([^\d\s.,]\S*)$`)
+	errorCode      = lazyregexp.New(`^-[679]999+(?:[.,][09]+)?$`)
+)
+
+// cutUnit splits a cell like "980 W" or "45%". Any other text is returned as number.
+func (r *reader) cutUnit(text string) (number, unit string) {
+	if r.Type == model.TypeString || strings.Trim(text, "-0123456789.,") == "" {
+		return text, ""
+	}
+	if m := numberWithUnit.FindStringSubmatch(text); m != nil && (m[2] == r.VariableUnit || spelledUnit(m[2]) != "") {
+		return m[1], m[2]
+	}
+	return text, ""
+}
+
+// checkErrorCodes asks about a lowest value such as -9999, which loggers write for a missing reading.
+func (r *reader) checkErrorCodes() error {
+	var lowest []model.Cell
+	least := 0.0
+	for _, row := range r.rows {
+		if text := row[r.value].Text; strings.HasPrefix(text, "-") && r.Statuses[text] == "" {
+			if n, _ := strconv.ParseFloat(strings.Replace(text, ",", ".", 1), 64); n < least { // any other is 0
+				lowest, least = row, n
+			}
+		}
+	}
+	if lowest != nil && errorCode.MatchString(lowest[r.value].Text) {
+		text := lowest[r.value].Text
+		r.ask(invalidRow(lowest, "%s may stand for a missing reading: give --status=%s=gap, or --status=%s=good if it is one", text, text, text))
+	}
+	return nil
 }
 
 func (r *reader) parseValue(t model.Type, text string) (model.Value, error) {

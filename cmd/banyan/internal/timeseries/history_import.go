@@ -152,16 +152,19 @@ func importFile(ctx context.Context, c *cli.Invocation, address model.Address, n
 		return err
 	}
 	file, err := historyfile.Parse(source, o)
-	if err != nil {
+	if err != nil && strings.Contains(err.Error(), "\n") { // several questions; the file's own texts are quoted
+		return cli.Refusals{Kind: model.KindInvalid, Lines: strings.Split(name+": "+strings.ReplaceAll(err.Error(), "\n", "\n"+name+": "), "\n")}
+	} else if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	options.hold = cmp.Or(options.hold, historyfile.DefaultHold(file.Samples).String())
+	options.hold = cmp.Or(options.hold, file.DefaultHold().String())
 	if options.dryRun {
 		return dryImport(ctx, c, client, address, file, options)
 	}
 	for _, note := range file.Notes {
 		c.Note("%s", cli.Clean(note))
 	}
+	c.Note("Each sample is valid for at most %s (--hold).", cli.Clean(options.hold))
 	return importHistory(ctx, c, client, address, file.Samples, options)
 }
 
