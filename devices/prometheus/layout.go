@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
@@ -31,7 +32,7 @@ type measurement struct {
 func (b *buffers) split() layout {
 	b.text = slices.Grow(b.text[:0], b.body.Len()+1)
 	b.values = b.values[:0]
-	for line := range bytes.Lines(bytes.TrimPrefix(b.body.Bytes(), []byte(byteOrderMark))) {
+	for line := range bytes.Lines(charset.WithoutMark(b.body.Bytes())) {
 		if line = trimLine(line); len(line) > 0 && line[0] != '#' {
 			end := endOfSeries(line)
 			m, valid := parseMeasurement(line[end:])

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"banyan/internal/sys/memguard"
+	"banyan/internal/text/charset"
 	"banyan/internal/text/clip"
 	"banyan/model"
 
@@ -25,7 +26,6 @@ const (
 	textFormat        = "text/plain"
 	openMetricsFormat = "application/openmetrics-text"
 	protobufFormat    = "application/vnd.google.protobuf"
-	byteOrderMark     = "\xef\xbb\xbf"
 	maxErrorBytes     = 300
 )
 
@@ -203,7 +203,7 @@ func without(all labels.Labels, name string) labels.Labels {
 // indentation, and malformed metadata, for which the parser would reject the whole scrape.
 func tidy(body []byte) []byte {
 	clean := make([]byte, 0, len(body)+1)
-	for line := range bytes.Lines(bytes.TrimPrefix(body, []byte(byteOrderMark))) {
+	for line := range bytes.Lines(charset.WithoutMark(body)) {
 		if line = trimLine(line); len(line) > 0 && line[0] == '#' {
 			line = []byte(metadata(string(line[1:])))
 		}

@@ -36,10 +36,7 @@ func sanitizeSVG(file []byte, nesting int) ([]byte, error) {
 	if nesting > maxSVGNesting {
 		return nil, errors.New("SVG files are embedded too deeply")
 	}
-	if text, ok := charset.Decode(file, charset.UTF8); ok { // otherwise the parser names the line
-		file = text
-	}
-	p := svgParser{decoder: xml.NewDecoder(bytes.NewReader(file)), nesting: nesting, ids: map[string]*element{}}
+	p := svgParser{decoder: xml.NewDecoder(bytes.NewReader(charset.WithoutMark(file))), nesting: nesting, ids: map[string]*element{}}
 	p.decoder.CharsetReader = func(string, io.Reader) (io.Reader, error) { return nil, errors.New("save the file as UTF-8") }
 	root, err := p.document()
 	if syntax := (*xml.SyntaxError)(nil); errors.As(err, &syntax) {
@@ -57,8 +54,7 @@ func sanitizeSVG(file []byte, nesting int) ([]byte, error) {
 }
 
 func looksLikeXML(file []byte) bool {
-	text, _ := charset.Decode(file, charset.UTF8) // sanitizeSVG refuses invalid bytes
-	return bytes.HasPrefix(bytes.TrimSpace(text), []byte("<"))
+	return bytes.HasPrefix(bytes.TrimSpace(charset.WithoutMark(file)), []byte("<"))
 }
 
 type svgParser struct {

@@ -55,10 +55,8 @@ func (e Encoding) Name() string {
 // Decode returns bytes as valid UTF-8 without a byte order mark. ok is false if some of them are not
 // valid in their encoding; each of those becomes U+FFFD. Text that is already UTF-8 is not copied.
 func Decode[T string | []byte](raw T, e Encoding) (text T, ok bool) {
-	const mark = "\uFEFF"
-	hasMark := len(raw) >= len(mark) && string(raw[:len(mark)]) == mark
-	if hasMark {
-		raw, e = raw[len(mark):], UTF8
+	if rest := WithoutMark(raw); len(rest) < len(raw) {
+		raw, e = rest, UTF8
 	}
 	if e.codec == nil && utf8.Valid([]byte(raw)) {
 		return raw, true
@@ -69,6 +67,15 @@ func Decode[T string | []byte](raw T, e Encoding) (text T, ok bool) {
 	}
 	decoded, _, err := transform.String(unicode.BOMOverride(e.codec.NewDecoder()), string(raw))
 	return T(strings.ToValidUTF8(decoded, "\uFFFD")), err == nil && !strings.ContainsRune(decoded, utf8.RuneError)
+}
+
+// WithoutMark is for a format that is always UTF-8, and whose parser rejects each invalid record by itself.
+func WithoutMark[T string | []byte](raw T) T {
+	const mark = "\uFEFF"
+	if len(raw) >= len(mark) && string(raw[:len(mark)]) == mark {
+		return raw[len(mark):]
+	}
+	return raw
 }
 
 // Encode converts text for writing it to a device. It fails if the encoding lacks one of its characters.

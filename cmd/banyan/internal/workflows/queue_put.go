@@ -137,8 +137,8 @@ func batchLines(from io.Reader, send func(lines []string) error) error {
 		if what := "line " + strconv.Itoa(number); errors.Is(err, bufio.ErrBufferFull) {
 			err = checkBody(what, string(raw))
 		} else if err == nil || errors.Is(err, io.EOF) {
-			if number == 1 && utf8.ValidString(line) { // checkBody refuses any other
-				line, _ = charset.Decode(line, charset.UTF8)
+			if number == 1 {
+				line = charset.WithoutMark(line)
 			}
 			if problem := checkBody(what, line); problem != nil {
 				err = problem

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"banyan/internal/text/charset"
 	"banyan/internal/text/dialect"
 	"banyan/internal/text/severity"
 	"banyan/model"
@@ -46,7 +47,7 @@ func decodePlain(text string, cfg *Config) ([]model.Event, error) {
 
 // decode returns the events of a text. The next call overwrites the slice.
 func (d *plainLogs) decode(text string) ([]model.Event, error) {
-	d.scanner = scanner{in: strings.TrimPrefix(text, "\uFEFF")}
+	d.scanner = scanner{in: charset.WithoutMark(text)}
 	d.bytesLeft = d.cfg.memoryLimit()
 	d.size = 0
 	d.events = d.events[:0]

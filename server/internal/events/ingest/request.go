@@ -3,6 +3,7 @@ package ingest
 import (
 	"strings"
 
+	"banyan/internal/text/charset"
 	"banyan/model"
 )
 
@@ -23,7 +24,7 @@ type request struct {
 
 // decodeRequest returns the usable records as events, and the others. Its only error is errTooMany.
 func decodeRequest(text string, cfg *Config) (*request, error) {
-	r := &request{plainLogs: plainLogs{scanner: scanner{in: strings.TrimPrefix(text, "\uFEFF")}, cfg: cfg, bytesLeft: cfg.memoryLimit()}}
+	r := &request{plainLogs: plainLogs{scanner: scanner{in: charset.WithoutMark(text)}, cfg: cfg, bytesLeft: cfg.memoryLimit()}}
 	inArray := r.beginsArray()
 	if inArray {
 		r.at++

@@ -7,9 +7,9 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
+	"banyan/internal/text/charset"
 	"banyan/internal/text/lineprotocol"
 	"banyan/model"
 )
@@ -52,7 +52,7 @@ func (x *Influx) Decode(body []byte) (*Batch, error) {
 	}
 
 	b := &Batch{}
-	for line := range lineprotocol.Lines(strings.TrimPrefix(string(body), "\uFEFF")) {
+	for line := range lineprotocol.Lines(charset.WithoutMark(string(body))) {
 		if line.Err != nil {
 			b.Reject(1, fmt.Sprintf("unable to parse line %d: %v", line.Number, line.Err))
 		} else {
