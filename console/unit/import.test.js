@@ -4,7 +4,7 @@ import { assign, guess } from '../src/views/devices/import/columns';
 import { affectedLines, ENCODINGS } from '../src/views/devices/import/file';
 import { grouped, Notes } from '../src/views/devices/import/notes';
 import { sift } from '../src/views/devices/import/plan';
-import { toDevices } from '../src/views/devices/import/rows';
+import { toDevices, withPort } from '../src/views/devices/import/rows';
 import { matchDevices, toStep } from '../src/views/devices/import/steps';
 import { warnOfTwins } from '../src/views/devices/import/twins';
 import { Places } from '../src/views/devices/naming';
@@ -111,4 +111,14 @@ test('an export guards formulas in a way that can be reversed', () => {
   expect(csv([['-80', "'=A1", 'a; -20', 'b\n@c', '＝1', "'d", 'e-f']])).toBe(
     `\uFEFF"'-80","''=A1","a;' -20","b\n'@c","'＝1","'d","e-f"\r\n`,
   );
+});
+
+test('a column of ports completes the address', () => {
+  expect(guess(['Name', 'Address', 'Port'], ['address'], false)).toEqual(['@name', 'address', '@port']);
+  expect(withPort('10.0.0.1', '1161')).toBe('10.0.0.1:1161');
+  expect(withPort('fe80::1', '1161')).toBe('[fe80::1]:1161');
+  expect(withPort('[fe80::1]:1161', '1161')).toBe('[fe80::1]:1161');
+  expect(withPort('https://shop.example/a:1', '8443')).toBe('https://shop.example:8443/a:1');
+  expect(() => withPort('10.0.0.1:161', '1161')).toThrow('has the port 161');
+  expect(() => withPort('10.0.0.1', 'Gi0/1')).toThrow('not a number');
 });

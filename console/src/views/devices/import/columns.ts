@@ -11,6 +11,7 @@ export const OWN = {
   '@folder': 'Folder',
   '@path': 'Whole path',
   '@tags': 'Tags',
+  '@port': 'Port of the address',
 };
 
 /** Alternative headers with their targets. One applies unless a column or an earlier entry has that target. */

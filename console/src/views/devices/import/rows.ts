@@ -73,7 +73,20 @@ function toSettings(cells: Record<string, string>, kind: Kind, line: number, not
     else if ((texts[own] ??= cells[own] ?? text) !== text)
       notes.warn(line, `The ${target} is left out, since the row has another ${own}`);
   }
+
+  const [address, port] = [texts[own ?? ''], cells['@port']];
+  if (own && address && port) texts[own] = notes.attempt(line, () => withPort(address, port)) ?? address;
   return texts;
+}
+
+/** Adds the port of another column to a host or a URL. */
+export function withPort(address: string, port: string): string {
+  if (!/^\d+$/.test(port)) throw new Error(`The port “${port}” is not a number: correct it, or leave the column out`);
+  const [, scheme = '', authority = '', rest = ''] = /^(\w+:\/\/)?([^/?#]*)(.*)$/s.exec(address) ?? [];
+  const isBareIPv6 = /^[^[@]*:[^[@]*:[^@]*$/.test(authority);
+  const own = isBareIPv6 ? undefined : /:(\d+)$/.exec(authority)?.[1];
+  if (own && own !== port) throw new Error(`The address has the port ${own}, and the column has ${port}`);
+  return own ? address : `${scheme}${isBareIPv6 ? `[${authority}]` : authority}:${port}${rest}`;
 }
 
 /** The cells of a row that are used and not empty, by their targets. */
