@@ -82,7 +82,7 @@ func (f *File) table(from text, options sheet.Options, open Open) (table *model.
 	text, err := sheet.Read(source, options)
 	switch {
 	case errors.Is(err, sheet.ErrEncoding):
-		remedy = "add `encoding:` beside `from:`, such as windows-1252, or save the file as UTF-8"
+		remedy = "add `encoding:` beside `from:`"
 	case errors.Is(err, sheet.ErrSheet):
 		remedy = "add `sheet:` beside `from:`"
 	case err == nil:

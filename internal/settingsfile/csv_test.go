@@ -120,3 +120,11 @@ list.csv: columns used: "Name", "IP Address" as ip_address; columns left out: "R
 		}
 	}
 }
+
+func TestEncodingAdviceIsGivenOnce(t *testing.T) {
+	const file = "templates: {t: {kind: simulator}}\ninstances: [{template: t, path: '/devices/${name}', from: list.csv}]"
+	_, err := Read("f.yaml", []byte(file), func(string) ([]byte, error) { return []byte("name\nK\xf6ln\n"), nil })
+	if text := fmt.Sprint(err); strings.Count(text, "save the file") != 1 || !strings.Contains(text, "`encoding:`") {
+		t.Error(err)
+	}
+}

@@ -60,7 +60,7 @@ type field struct {
 type Open func(name string) ([]byte, error)
 
 // Read parses a settings file. The error lists all structural problems in it and in the CSV files
-// that it refers to.
+// that it refers to. If the file HasBadRows, Plan can still be called, to find its other problems.
 func Read(name string, source []byte, open Open) (*File, error) {
 	f := &File{Name: name, byPath: map[model.Path]*desiredContext{}, reader: &yamlfile.Reader{
 		File: name, What: "set of settings", MaxBytes: MaxFileBytes,
@@ -71,6 +71,12 @@ func Read(name string, source []byte, open Open) (*File, error) {
 		f.document(root, open)
 	}
 	return f, f.problems.err()
+}
+
+// HasBadRows reports whether the file's spreadsheets have problems, while the file itself has none, and
+// defines some contexts.
+func (f *File) HasBadRows() bool {
+	return f.reader.Good() && len(f.desired) > 0 && f.problems.err() != nil
 }
 
 // Paths returns the paths of all contexts in the file, in file order.
@@ -176,8 +182,7 @@ func (f *File) addContext(w *desiredContext) {
 		f.problems.add(w.at, "change `path:` at the top of the file, or take the context out", "%s is not below %s, which the file is about", w.path, f.Scope)
 	case len(f.desired) == MaxContexts:
 		f.problems.add(w.at, "split it into several files", "the file has more than %d contexts", MaxContexts)
-	}
-	if f.byPath[w.path] == nil && len(f.desired) < MaxContexts {
+	default:
 		f.desired = append(f.desired, w)
 		f.byPath[w.path] = w
 	}

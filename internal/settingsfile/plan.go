@@ -1,6 +1,7 @@
 package settingsfile
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -37,6 +38,9 @@ type Options struct {
 	ForOtherNode bool
 	// Migrations returns what has become of a kind's settings since the file was written. It may be nil.
 	Migrations func(kind string) []Migration
+	// DryRun returns a node's refusals of a batch, which it must not apply. It is called only for a file
+	// that HasBadRows, to report the other rows in the same attempt. It may be nil.
+	DryRun func(*Batch) []*model.Error
 }
 
 // Op is the type of an edit.
@@ -144,7 +148,9 @@ func (f *File) Plan(state *State, options Options) (*Plan, error) {
 	for _, w := range f.desired {
 		p.context(w)
 	}
-	if options.Prune {
+	if f.HasBadRows() {
+		p.addRefusedRows()
+	} else if options.Prune {
 		p.prune()
 	}
 	if err := f.problems.err(); err != nil {
@@ -152,6 +158,28 @@ func (f *File) Plan(state *State, options Options) (*Plan, error) {
 	}
 	p.sort()
 	return p.plan, nil
+}
+
+// addRefusedRows reports the rows that a node refuses as invalid. The edits are incomplete, so it ignores
+// other refusals, and those of a row that already has a problem.
+func (p *planner) addRefusedRows() {
+	if p.options.DryRun == nil {
+		return
+	}
+	p.sort()
+	for _, b := range p.plan.Batches {
+		for _, refused := range p.options.DryRun(&b) {
+			if refused.Kind != model.KindInvalid || refused.Edit < 1 || refused.Edit > len(b.Edits) {
+				continue
+			}
+			row := b.Edits[refused.Edit-1]
+			at := cmp.Or(row.places[refused.Name], row.at)
+			if isListed := at.file != "" && at.file != p.Name; isListed && !p.problems.hasLine(at) {
+				cause := model.Error{Path: row.Path, Name: refused.Name, Detail: refused.Detail, Err: refused.Err}
+				p.problems.add(at, cmp.Or(refused.Remedy, "correct the row"), "%v", &cause)
+			}
+		}
+	}
 }
 
 // context plans the edit, if any, that gives one context its desired state.

@@ -2,6 +2,7 @@ package settingsfile
 
 import (
 	"errors"
+	"slices"
 
 	"banyan/internal/text/yamlfile"
 	"banyan/model"
@@ -31,6 +32,12 @@ func (p *problems) add(at place, remedy, format string, args ...any) {
 		p.readers[at.file] = r
 	}
 	r.Add(at.Mark, remedy, format, args...)
+}
+
+// hasLine reports whether the line of a place has a problem.
+func (p *problems) hasLine(at place) bool {
+	all, _ := errors.AsType[yamlfile.Problems](p.err())
+	return slices.ContainsFunc(all, func(other yamlfile.Problem) bool { return other.File == at.file && other.Line == at.Line })
 }
 
 // err returns all problems, file by file, as yamlfile.Problems inside a *model.Error of kind

@@ -57,6 +57,7 @@ func (r valueParser) scalar(n *yaml.Node, t model.Type, what string) (model.Valu
 	switch {
 	case err == nil:
 		return v, true
+	case at.file != r.Name && slices.Contains(formulaErrors, written): // reported when the list was read
 	case t == model.TypeRef, errors.Is(err, model.ErrAmbiguousNumber):
 		r.problems.add(at, remedies[t], "%s: %s", what, errorDetail(err))
 	default:

@@ -1,6 +1,7 @@
 package contexts
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -123,31 +124,35 @@ func Plan(ctx context.Context, c *cli.Invocation, name string, f *ApplyFlags) (c
 	if err != nil {
 		return refuse(err)
 	}
-	file, err := settingsfile.Read(name, source, cli.Beside(name))
-	if err != nil {
-		return refuse(err)
+	file, readErr := settingsfile.Read(name, source, cli.Beside(name))
+	if readErr != nil && !file.HasBadRows() { // bad rows are reported with those that the comparison finds
+		return refuse(readErr)
 	}
 	for _, note := range file.Notes {
 		c.Note("%s", cli.Clean(note))
 	}
 	secrets, err := readSecretsFile(f.secrets)
 	if err != nil {
-		return refuse(err)
+		return refuse(cmp.Or(readErr, err))
 	}
 	ctx, client, stop, err := c.Connect(ctx)
 	if err != nil {
-		return refuse(err)
+		return refuse(cmp.Or(readErr, err))
 	}
 	state, err := fetchState(ctx, client, file.Scope)
 	if model.KindOf(err) == model.KindNotFound { // the path does not exist yet; its ancestors show who will own it
 		state, err = fetchState(ctx, client, model.Root)
 	}
-	var plan *settingsfile.Plan
-	if err == nil {
-		plan, err = compareFile(ctx, c, client, file, state, settingsfile.Options{
-			Secret: secrets.lookup, RenewSecrets: f.renew, RenewMasked: !f.comparing, Prune: f.prune, AllowEmptyLists: !f.requireRows,
-		})
+	if err != nil {
+		stop()
+		return refuse(cmp.Or(readErr, err))
 	}
+
+	options := settingsfile.Options{Secret: secrets.lookup, RenewSecrets: f.renew, RenewMasked: !f.comparing, Prune: f.prune, AllowEmptyLists: !f.requireRows}
+	if !f.comparing {
+		options.DryRun = func(b *settingsfile.Batch) []*model.Error { return dryRunBatch(ctx, client, b) }
+	}
+	plan, err := compareFile(ctx, c, client, file, state, options)
 	if err != nil {
 		stop()
 		return refuse(err)
@@ -261,6 +266,23 @@ func applyWithRetry(ctx context.Context, client *cli.Client, scope model.Path, b
 
 // applyBatch sends the edits of one node. Errors name their positions in the file.
 func applyBatch(ctx context.Context, client *cli.Client, b *settingsfile.Batch, options sendOptions) (*apiv1.ApplyResponse, error) {
+	done, err := sendBatch(ctx, client, b, options)
+	if refused, is := errors.AsType[*model.Error](err); is && refused.Edit > 0 {
+		return nil, refusedEdits(b, refused)
+	}
+	return done, err
+}
+
+// dryRunBatch returns the refusals of a batch, without applying it.
+func dryRunBatch(ctx context.Context, client *cli.Client, b *settingsfile.Batch) []*model.Error {
+	_, err := sendBatch(ctx, client, b, sendOptions{dryRun: true})
+	if refused, is := errors.AsType[*model.Error](err); is {
+		return append([]*model.Error{refused}, refused.Also...)
+	}
+	return nil
+}
+
+func sendBatch(ctx context.Context, client *cli.Client, b *settingsfile.Batch, options sendOptions) (*apiv1.ApplyResponse, error) {
 	request := options.request()
 	for _, e := range b.Edits {
 		wire, err := editOf(e)
@@ -275,12 +297,7 @@ func applyBatch(ctx context.Context, client *cli.Client, b *settingsfile.Batch, 
 			Remedy: "split the file, and give each part a path of its own",
 		}
 	}
-	done, err := cli.Ask(ctx, client, "apply", model.Address{}, client.Trees.Apply, request)
-	var refused *model.Error
-	if errors.As(err, &refused) && refused.Edit > 0 {
-		return nil, refusedEdits(b, refused)
-	}
-	return done, err
+	return cli.Ask(ctx, client, "apply", model.Address{}, client.Trees.Apply, request)
 }
 
 func editOf(e *settingsfile.Edit) (*apiv1.Edit, error) {

@@ -45,7 +45,8 @@ func compareFile(ctx context.Context, c *cli.Invocation, client *cli.Client, fil
 		c.Note("Warning: %s has no rows, so --prune removes all that it once listed.", cli.Clean(list))
 	}
 	for _, owner := range plan.Unpruned {
-		c.Note("Nothing is pruned at %s: --prune covers only the node that owns the file's path, %s.", cli.Clean(cmp.Or(owner, state.Node)), plan.Scope)
+		c.Note("--prune removes contexts at %s, which owns %s, and none at %s.",
+			cli.Clean(cmp.Or(state.OwnerOf(plan.Scope), state.Node)), plan.Scope, cli.Clean(cmp.Or(owner, state.Node)))
 	}
 
 	owners := []string{state.OwnerOf(file.Scope)}
