@@ -62,9 +62,10 @@ type view interface {
 type outcome uint8
 
 const (
-	accepted outcome = iota
-	refused          // it could not be parsed or stored
-	leftOut          // it was dropped, wholly or in part, because of a limit
+	accepted    outcome = iota
+	undecodable         // it has text that is not valid in its encoding
+	refused             // it could not be parsed or stored
+	leftOut             // it was dropped, wholly or in part, because of a limit
 )
 
 // outgoing is a message to be sent.
@@ -167,6 +168,8 @@ func (d *device) handle(publish devices.Publisher, m message) {
 		}
 		d.refuse(m.topic, why)
 		return
+	case undecodable:
+		devices.ReportUndecodable(publish, m.topic)
 	case leftOut:
 		d.leftOut.Add(1)
 	}

@@ -23,11 +23,24 @@ func TestEncoding(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		problem, _ := g.lastRefused.Load().(string)
-		room, number := r.At("topics", "plc").Named("room"), r.At("topics", "plc").Named("t")
-		isNamed := strings.HasPrefix(problem, "plc: ") && strings.HasSuffix(problem, "the setting encoding")
-		if room.Quality != want || number.Quality != model.QualityGood || isNamed != (name == "auto") || !isNamed && room.Value.Text() != "Büro" {
-			t.Errorf("%s: %+v, %+v, %q", name, room, number, problem)
+		reported := strings.Join(r.TakeUndecodable(), " ")
+		if refused := g.Counts().Refused; refused != 0 {
+			t.Errorf("%s: %d messages count as refused", name, refused)
 		}
+		room, number := r.At("topics", "plc").Named("room"), r.At("topics", "plc").Named("t")
+		isNamed := reported == "plc"
+		if room.Quality != want || number.Quality != model.QualityGood || isNamed != (name == "auto") || !isNamed && room.Value.Text() != "Büro" {
+			t.Errorf("%s: %+v, %+v, %q", name, room, number, reported)
+		}
+	}
+}
+
+func TestUndecodableMessageIsNotRefused(t *testing.T) {
+	r := devicetest.NewRecorder(schema)
+	d := &device{view: &discovery{cfg: GatewayConfig{Mapping: new(Mapping), MaxDevices: 10}}}
+	d.view.begin(r)
+	d.handle(r, message{topic: "lab/a", payload: []byte("{\"temp\":21.1,\"unit\":\"\xb0C\"}"), receipt: &receipt{}})
+	if reported := strings.Join(r.TakeUndecodable(), " "); reported != "lab/a" || d.refused.Load() != 0 {
+		t.Errorf("reported %q, refused %d", reported, d.refused.Load())
 	}
 }

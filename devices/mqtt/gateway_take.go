@@ -153,6 +153,8 @@ func (g *Gateway) dispatch(m *member, from *Sender, r *Route, msg message) (unst
 		if why != nil {
 			g.lastRefused.Store(r.Topic + ": " + why.Error())
 		}
+	case undecodable:
+		devices.ReportUndecodable(g.cfg.Publisher, r.Topic)
 	case leftOut:
 		g.leftOut.Add(1)
 	}

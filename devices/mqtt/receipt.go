@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"banyan/devices"
+	"banyan/devices/internal/mapping"
 )
 
 // receipt records the outcome of storing the readings of one message.
@@ -30,6 +31,9 @@ func (m *message) refuse(err error) outcome {
 func (m *message) unreadable(err error) outcome {
 	if err == nil {
 		return accepted
+	}
+	if mapping.IsEncodingProblem(err) {
+		return undecodable
 	}
 	if m.receipt != nil {
 		m.receipt.unread = cmp.Or(m.receipt.unread, err)

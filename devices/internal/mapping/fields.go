@@ -2,6 +2,7 @@ package mapping
 
 import (
 	"encoding/json"
+	"errors"
 	"maps"
 	"math"
 	"slices"
@@ -75,6 +76,9 @@ func EncodingProblem(fields []Field) error {
 	}
 	return nil
 }
+
+// IsEncodingProblem reports whether an error is about text that could not be decoded.
+func IsEncodingProblem(err error) bool { return errors.Is(err, errEncoding) }
 
 // Fields lists the members of a JSON object in order of their names, and reports whether the payload
 // is one. Members of nested objects have dotted names, arrays are JSON text, and null is no value.

@@ -2,7 +2,6 @@ package mapping
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"time"
 
@@ -14,7 +13,7 @@ import (
 // first thing that it cannot read or store. It has the kind "unavailable" if resending the message can help.
 func (v *View) Take(publish devices.Publisher, m Message) error {
 	err := v.take(publish, m)
-	if errors.Is(err, errEncoding) {
+	if IsEncodingProblem(err) {
 		devices.ReportUndecodable(publish, m.Key)
 	}
 	return err
