@@ -104,7 +104,7 @@ func (s *SenderEncodings) HasUTF16() bool {
 
 // EncodingWatcher is a Publisher that raises an alert if a device keeps getting text that it cannot decode.
 type EncodingWatcher interface {
-	// Undecodable takes the origin of such a text, such as a host or a file. It is empty for the device itself.
+	// Undecodable takes the origin of such a text, such as a host, a file or a variable. It is empty for the device itself.
 	Undecodable(sender string)
 }
 

@@ -12,7 +12,7 @@ import (
 // texts converts between a device's encoding and UTF-8. It is safe for concurrent use.
 type texts struct {
 	encoding    charset.Encoding
-	undecodable atomic.Bool // a text was not valid in the encoding since the last report
+	undecodable atomic.Pointer[string] // the last variable whose text was not valid in the encoding, until it is reported
 }
 
 // converter turns a reading into a point's value.
@@ -28,7 +28,7 @@ func (t *texts) convert(p *point, r reading) (model.Value, model.Quality) {
 
 	isBinary := strings.ContainsFunc(strings.TrimRight(r.text, "\x00"), isUnprintable) // no encoding would help
 	if !isBinary {
-		t.undecodable.Store(true)
+		t.undecodable.Store(&p.declared.Name)
 	}
 	return v, q.Worse(devices.QualityUndecodable)
 }

@@ -225,8 +225,8 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 		return err
 	}
 
-	if d.texts.undecodable.Swap(false) {
-		devices.ReportUndecodable(publish, "")
+	if variable := d.texts.undecodable.Swap(nil); variable != nil {
+		devices.ReportUndecodable(publish, *variable)
 	}
 	at := model.TimeOf(now.wall)
 	problemsUpdate := devices.Update{Variable: variableProblems, Value: model.String(joinProblems(slices.Concat(d.stallProblems(), d.pointProblems(p), problems))), Source: at}

@@ -63,8 +63,8 @@ func TestRowsKeepTheirPathsAcrossEncodings(t *testing.T) {
 						t.Errorf("%s, at %s: the name of %s is %v", steps, step, path, quality)
 					}
 				}
-				if reports := record.TakeUndecodable(); (len(reports) == 1) != (step == "auto") {
-					t.Errorf("%s, at %s: %d reports", steps, step, len(reports))
+				if reports := record.TakeUndecodable(); slices.Equal(reports, []string{"name"}) != (step == "auto") {
+					t.Errorf("%s, at %s: reported %q", steps, step, reports)
 				}
 			}
 		}

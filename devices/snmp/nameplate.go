@@ -126,7 +126,7 @@ func (d *device) nameplate(ctx context.Context, p *plan) (batch []devices.Update
 				return nil, err
 			}
 		}
-		text := &point{object: &object{as: asText}, declared: &profiles.Point{Type: model.TypeString}}
+		text := &point{object: &object{as: asText}, declared: &profiles.Point{Name: nameplate[plate.field].Name, Type: model.TypeString}}
 		if v, q := d.texts.convert(text, d.plate.chassis[plate.field]); setIfMeaningful(u, v, q) {
 			continue
 		}

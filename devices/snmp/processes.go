@@ -63,7 +63,7 @@ func (d *device) pollProcesses(ctx context.Context, publish devices.Publisher, k
 		}
 		if undecodable && !isASCII(p.names[i]) && u.Value.Int64() == 0 { // it may be one of those
 			u.Value, u.Quality = model.Value{}, qualityFailed
-			d.texts.undecodable.Store(true)
+			d.texts.undecodable.Store(&p.rows.Segment)
 		}
 		child.Publish([]devices.Update{u})
 	}
