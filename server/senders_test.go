@@ -16,6 +16,7 @@ import (
 	"banyan/internal/testing/needs"
 	"banyan/internal/testing/porttest"
 	"banyan/model"
+	"banyan/server/internal/core/senders"
 	"banyan/server/internal/events/ingest"
 )
 
@@ -225,20 +226,81 @@ func TestUndecodableTextRaisesAnAlertUntilItsEncodingIsSet(t *testing.T) {
 	}
 	defer sender.Close()
 
-	logs, _ := n.Tree().Lookup(model.MustPath("/devices/logs"))
-	for i := range 3 {
-		if h := n.auth.Senders.All()[logs.ID]; i == 1 && h.Worst(n.now(), false) != nil {
-			t.Fatal("the messages of one moment are a problem")
-		}
-		n.ahead.Add(int64(time.Minute))
-		since := n.now()
-		n.eventually(func() string { return "the message is not noted" }, func() bool {
-			_, _ = sender.Write([]byte("<13>1 - plc7 app - - - St\xf6rung")) // the first may come before the port is open
-			return n.auth.Senders.All()[logs.ID].Last.After(since)
-		})
+	from := func(host string) func() {
+		return func() { _, _ = sender.Write([]byte("<13>1 - " + host + " app - - - St\xf6rung")) } // the port may not be open yet
 	}
-	n.awaitSenderAlerts(`warning /devices/logs: logs: text from "plc7" cannot be decoded; check the setting encoding`)
+	const alert = `warning /devices/logs: logs: text from %q cannot be decoded; check the setting sender_encodings`
+	for _, host := range []string{"plc6", "plc7"} {
+		n.keepLosing("/devices/logs", host, from(host))
+		n.awaitSenderAlerts(fmt.Sprintf(alert, host))
+	}
 
 	n.ok(n.token, "set /devices/logs:sender_encodings", "plc7=windows-1252")
+	n.awaitSenderAlerts()
+	n.keepLosing("/devices/logs", "plc8", from("plc8"))
+	n.awaitSenderAlerts(fmt.Sprintf(alert, "plc8"))
+
+	n.restart()
+	n.until("/devices/logs:received", "0")
+	n.ok(n.token, "set /devices/logs:sender_encodings", "plc7=windows-1252, plc8=gbk")
+	n.awaitSenderAlerts()
+}
+
+// keepLosing has a device note a loss whose cause contains a text, once a minute for three minutes.
+func (r *signInNode) keepLosing(device, cause string, send func()) {
+	r.t.Helper()
+	c, _ := r.Tree().Lookup(model.MustPath(device))
+	for range 3 {
+		r.ahead.Add(int64(time.Minute))
+		since := r.now()
+		r.eventually(func() string { return "the message is not noted" }, func() bool {
+			send()
+			losses := r.auth.Senders.All()[c.ID].Losses
+			return losses.Last.After(since) && strings.Contains(losses.Cause, cause)
+		})
+	}
+}
+
+func TestUndecodableMQTTMessageIsNotRefused(t *testing.T) {
+	needs.Program(t, "mosquitto_pub")
+	t.Parallel()
+	n := startSignInNode(t, nil)
+	address := porttest.Reserve(t)
+	host, port, _ := net.SplitHostPort(address)
+	n.ok(n.token, "create /devices/broker mqtt-broker", "listen="+address, "poll_interval=100ms")
+	token := n.senderToken("admin", "plug")
+	n.keepLosing("/devices/broker", "lab/a", func() {
+		_ = exec.CommandContext(t.Context(), "mosquitto_pub", "-h", host, "-p", port, "-u", "plug", "-P", token, "-t", "lab/a", "-m", "{\"unit\":\"\xb0C\"}").Run()
+	})
+	const cause = `: text from "lab/a" cannot be decoded; check the setting encoding`
+	n.awaitSenderAlerts("warning /devices/broker: broker" + cause)
+	n.until("/devices/broker:unreadable", "0")
+
+	n.ok(n.token, "set /devices/broker:encoding", "windows-1252")
+	n.awaitSenderAlerts()
+}
+
+func TestTenantHasItsOwnSenderProblem(t *testing.T) {
+	t.Parallel()
+	n := startSignInNode(t, nil)
+	c := &cloud{running: n.running, worker: n.running}
+	acme, globex := c.addTenant("acme"), c.addTenant("globex")
+	n.until(acme.home+"/alerts/sender-problem:enabled", "true")
+	n.ok(acme.token, "create "+acme.home+"/devices/till simulator")
+	till, _ := n.Tree().Lookup(model.MustPath(acme.home + "/devices/till"))
+	admin, _ := n.Tree().Lookup(model.MustPath("/users/admin"))
+	n.auth.Senders.Note(till.ID, senders.Outcome{To: till.Path, Cause: "its own cause", Partial: true, Command: true})
+	n.auth.Senders.Note(admin.ID, senders.Outcome{To: till.Path, Cause: secretWord, Partial: true, Command: true})
+	n.awaitSenderAlerts("warning "+till.Path.String()+": a command from", "warning "+till.Path.String()+": a command sent to till")
+
+	for token, want := range map[string][2]int{n.token: {1, 1}, acme.token: {1, 0}, globex.token: {0, 0}} {
+		list, _ := n.sendAs("Bearer "+token, "/banyan.api.v1.AlertService/ListAlerts", "{}")
+		if got := [2]int{strings.Count(list, "its own cause"), strings.Count(list, secretWord)}; got != want || !strings.HasPrefix(list, "200") {
+			t.Errorf("found %v, want %v, in %s", got, want, list)
+		}
+	}
+
+	n.restart()
+	n.ahead.Add(int64(2 * time.Hour))
 	n.awaitSenderAlerts()
 }

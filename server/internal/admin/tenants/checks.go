@@ -32,8 +32,8 @@ func (s *Service) missingChecks(tenant model.Path) (changes []store.Change) {
 		add(free[0], checks.Kind, settings)
 	}
 	names := []string{builtin.Checks, builtin.BlindLimit}
-	if s.Releases.AllRun(releases.Format7) { // an older release would page for every suspended device
-		names = append(names, builtin.DeviceCutOff)
+	if s.Releases.AllRun(releases.Format7) { // an older release would page for every suspended device, and end no sender's alert
+		names = append(names, builtin.DeviceCutOff, builtin.SenderProblem)
 	}
 	for _, name := range names {
 		if at := checks.Beside(tenant, model.MustPath("/alerts/"+name)); !hasAnything(s.Tree, at) {

@@ -335,6 +335,12 @@ func (s *Service) Receive(ctx context.Context, source model.Path, alerts []Exter
 
 // ReceiveAs is Receive for any built-in definition whose alerts are builtin.Received.
 func (s *Service) ReceiveAs(ctx context.Context, name string, source model.Path, alerts []External) error {
+	path, _ := Root.Child(name)
+	return s.ReceiveAt(ctx, path, source, alerts)
+}
+
+// ReceiveAt is ReceiveAs for the built-in definition at a path, which may be a tenant's.
+func (s *Service) ReceiveAt(ctx context.Context, path, source model.Path, alerts []External) error {
 	for i := range alerts {
 		if n := len(alerts[i].Labels); n > maxLabels {
 			return model.Errorf(model.KindInvalid, "alert %d has %d labels; the limit is %d", i+1, n, maxLabels)
@@ -342,11 +348,10 @@ func (s *Service) ReceiveAs(ctx context.Context, name string, source model.Path,
 	}
 
 	e := s.engine
-	path, _ := Root.Child(name)
 	e.lock()
 	e.sync()
 	d := e.definitions[path]
-	if d == nil || d.builtin != name || !d.running() {
+	if d == nil || d.builtin != path.Base() || !d.running() {
 		e.mu.Unlock()
 		return &model.Error{Kind: model.KindUnavailable, Detail: "alerts from other systems are not accepted", Remedy: "enable " + path.String()}
 	}

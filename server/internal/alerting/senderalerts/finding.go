@@ -22,13 +22,15 @@ const idleAfter = time.Hour
 // finding is what is wrong with a sender.
 type finding struct {
 	alerts.External
-	to   model.Path
-	seen time.Time // its latest evidence
+	to       model.Path
+	seen     time.Time // its latest evidence
+	encoding string    // as in senders.Outcome
 }
 
 // find returns a sender's worst problem.
 func (s *service) find(sender *tree.Context, h *senders.History) (f finding, found bool) {
-	worst := h.Worst(s.Now(), s.hasOtherAlert(&h.Losses.Outcome))
+	mayBeAnonymous := h.Losses.Encoding != "" && !s.isFromKnownSender(sender, "")
+	worst := h.Worst(s.Now(), mayBeAnonymous || s.hasOtherAlert(&h.Losses.Outcome))
 	f, found = s.expiry(sender, h)
 	if worst != nil && (!found || worst.Total()) {
 		f, found = s.losses(sender, worst, h.To), true
@@ -54,7 +56,7 @@ func (s *service) hasOtherAlert(o *senders.Outcome) bool {
 
 // losses builds the finding for a sender whose data is not accepted.
 func (s *service) losses(sender *tree.Context, l *senders.Losses, lastTo model.Path) finding {
-	f := finding{to: cmp.Or(l.To, lastTo), seen: l.Last}
+	f := finding{to: cmp.Or(l.To, lastTo), seen: l.Last, encoding: l.Encoding}
 	f.Description = l.Hint
 	f.Named = slices.Clone(l.Named)
 	if to := s.subjectFor(f.to); to.Path == f.to && s.Kinds.Declared(to.Schema.Kind).HasSummaries(to.Schema) { // the cause can name any part

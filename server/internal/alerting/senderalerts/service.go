@@ -6,6 +6,7 @@ package senderalerts
 import (
 	"cmp"
 	"context"
+	"strings"
 	"sync"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/builtin"
+	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/senders"
 	"banyan/tree"
@@ -30,6 +32,9 @@ const (
 	labelID   = "sender_id"
 )
 
+// definitionPath is where a node has the alerts' definition. Each tenant has one below its own folder too.
+var definitionPath = model.MustPath("/alerts/" + builtin.SenderProblem)
+
 // Config is what the module needs.
 type Config struct {
 	controller.Env
@@ -46,6 +51,8 @@ type service struct {
 
 // raised is an open alert.
 type raised struct {
+	scope    model.Path // the tenant whose definition has it, or the root
+	encoding string     // as in senders.Outcome
 	subject  tree.Context
 	severity model.Severity
 	sent     time.Time // zero if it is from before the start
@@ -83,7 +90,10 @@ func (s *service) adopt() {
 		if own && a.Active && id.UnmarshalText([]byte(a.Labels[labelID])) == nil {
 			subject, _ := s.Tree.Lookup(a.Path)
 			subject.Path = a.Path
-			s.open[id] = &raised{subject: subject, severity: a.Severity}
+			s.open[id] = &raised{scope: checks.Scope(a.Definition), subject: subject, severity: a.Severity}
+			if strings.Contains(a.Message, senders.CauseUndecodable) {
+				s.open[id].encoding = senders.EncodingOf(&subject)
+			}
 		}
 	}
 }
@@ -95,7 +105,7 @@ func (s *service) lookUp(id model.ContextID) (tree.Context, bool) {
 
 func (s *service) update(ctx context.Context, id model.ContextID, h *senders.History) {
 	sender, there := s.lookUp(id)
-	if !there || h.Losses.Encoding != "" && h.Losses.Encoding != senders.EncodingOf(&sender) {
+	if !there || isOutdated(&sender, h, s.open[id]) {
 		s.Senders.Forget(id)
 		s.clear(ctx, id)
 		return
@@ -104,10 +114,17 @@ func (s *service) update(ctx context.Context, id model.ContextID, h *senders.His
 	switch found, hasProblem := s.find(&sender, h); {
 	case hasProblem:
 		found.Labels = map[string]string{labelName: nameOf(&sender), labelID: id.String()}
-		s.raise(ctx, id, &found)
+		s.raise(ctx, &sender, &found)
 	case s.open[id] != nil && !s.isUnproven(s.open[id], h):
 		s.clear(ctx, id)
 	}
+}
+
+// isOutdated reports whether a device has changed its encoding or left its tenant since its problem
+// was noted. r may be nil.
+func isOutdated(sender *tree.Context, h *senders.History, r *raised) bool {
+	differs := func(encoding string) bool { return encoding != "" && encoding != senders.EncodingOf(sender) }
+	return differs(h.Losses.Encoding) || r != nil && (differs(r.encoding) || !r.scope.Contains(sender.Path))
 }
 
 // isUnproven reports whether it is too early to say that a problem from before the start has ended.
@@ -118,10 +135,10 @@ func (s *service) isUnproven(r *raised, h *senders.History) bool {
 }
 
 // raise raises or updates an alert. One that a user has cleared returns only if the problem recurs.
-func (s *service) raise(ctx context.Context, id model.ContextID, f *finding) {
-	r := s.open[id]
-	if r == nil {
-		r = &raised{subject: s.subjectFor(f.to)}
+func (s *service) raise(ctx context.Context, sender *tree.Context, f *finding) {
+	r := s.open[sender.ID]
+	if r == nil { // the sender decides the scope, not its destination: a tenant must not learn of others' tokens
+		r = &raised{scope: checks.Scope(sender.Path), subject: s.subjectFor(f.to)}
 	}
 	isDue := f.seen.After(r.sent) && s.Now().Sub(r.sent) >= rewordEvery
 	if f.Severity == r.severity && !isDue {
@@ -132,9 +149,9 @@ func (s *service) raise(ctx context.Context, id model.ContextID, f *finding) {
 	if to := s.subjectFor(f.to); to.ID != r.subject.ID {
 		f.Named = append(f.Named, to.Path)
 	}
-	s.open[id] = r
-	if s.send(ctx, id, f.External) {
-		r.severity, r.sent = f.Severity, s.Now()
+	s.open[sender.ID] = r
+	if s.send(ctx, sender.ID, f.External) {
+		r.severity, r.encoding, r.sent = f.Severity, f.encoding, s.Now()
 	}
 }
 
@@ -161,6 +178,11 @@ func (s *service) send(ctx context.Context, id model.ContextID, a alerts.Externa
 	if moved, there := s.lookUp(r.subject.ID); there {
 		r.subject = moved
 	}
+	own, there := s.Tree.Lookup(checks.Beside(r.scope, definitionPath))
+	if !there || own.SettingNamed(builtin.Setting).Text() != builtin.SenderProblem {
+		r.scope = model.Root
+	}
+
 	a.Key = id.String()
-	return s.Alerts.ReceiveAs(ctx, builtin.SenderProblem, r.subject.Path, []alerts.External{a}) == nil
+	return s.Alerts.ReceiveAt(ctx, checks.Beside(r.scope, definitionPath), r.subject.Path, []alerts.External{a}) == nil
 }

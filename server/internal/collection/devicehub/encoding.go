@@ -19,13 +19,13 @@ func (p *contextSink) Undecodable(sender string) {
 	if sender != "" {
 		sender = fmt.Sprintf(" from %.200q", sender)
 	}
-	o := senders.Outcome{
+	setting, hint := devices.EncodingSetting.Name, "Set the device's encoding to the one that is sent, like windows-1252."
+	if perSender := devices.SenderEncodingsSetting.Name; c.Schema.SettingIndex(perSender) >= 0 {
+		setting = perSender
+		hint = "Add the sender to sender_encodings, like NAME=windows-1252. The setting encoding would apply to the other senders too."
+	}
+	p.hub.senders.Note(c.ID, senders.Outcome{
 		To: c.Path, Partial: true, Encoding: senders.EncodingOf(&c),
-		Cause: "text" + sender + " cannot be decoded; check the setting encoding",
-		Hint:  "Set the device's encoding to the one that is sent, like windows-1252. Events keep their raw bytes.",
-	}
-	if c.Schema.SettingIndex(devices.SenderEncodingsSetting.Name) >= 0 {
-		o.Hint += " For one sender among others, use sender_encodings."
-	}
-	p.hub.senders.Note(c.ID, o)
+		Cause: "text" + sender + senders.CauseUndecodable + setting, Hint: hint + " Events keep their raw bytes.",
+	})
 }

@@ -30,6 +30,9 @@ type Outcome struct {
 	Encoding string
 }
 
+// CauseUndecodable is part of the Cause of each outcome that has an Encoding.
+const CauseUndecodable = " cannot be decoded; check the setting "
+
 // EncodingOf returns a text that changes with the settings by which a device decodes text.
 func EncodingOf(device *tree.Context) string {
 	return device.SettingNamed("encoding").Text() + "," + device.SettingNamed("sender_encodings").Text()
