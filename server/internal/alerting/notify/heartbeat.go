@@ -46,7 +46,7 @@ var heartbeatSchema = model.Schema{
 		model.Option(settingEnabled, model.Plain, model.Bool(true), "If false, no calls are made."),
 	},
 	Variables: []model.Variable{
-		{Name: "state", Type: model.TypeString, Description: "idle (not yet tried), ok (also once its settings are repaired), failing or disabled."},
+		{Name: "state", Type: model.TypeString, Description: "idle (not yet tried), ok, failing or disabled."},
 		{Name: "detail", Type: model.TypeString, Description: "Why the latest call was left out or failed."},
 		{Name: "delivered", Type: model.TypeInt64, Description: "Calls that were accepted since the node started or the settings changed."},
 		{Name: "last_delivery", Type: model.TypeTime, Description: "When a call was last accepted."},

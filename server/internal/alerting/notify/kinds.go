@@ -119,7 +119,7 @@ func channelSchema(kind, description string, usesEgress bool, form model.Form, o
 			model.Option(settingRetryFor, model.Retention, model.Duration(24*time.Hour), "How long a notification is retried, 1s to 720h."),
 		}),
 		Variables: []model.Variable{
-			{Name: "state", Type: model.TypeString, Description: "idle (nothing sent since the start), ok, failing or disabled."},
+			{Name: "state", Type: model.TypeString, Description: "idle (nothing sent since the start), ok (also once its settings are repaired), failing or disabled."},
 			{Name: "detail", Type: model.TypeString, Description: "Why it is failing."},
 			{Name: "queued", Type: model.TypeInt64, Description: "Notifications that are waiting."},
 			{Name: "delivered", Type: model.TypeInt64, Description: "Notifications delivered since the node started."},
