@@ -11,6 +11,7 @@ import (
 	"testing"
 	"text/tabwriter"
 	"time"
+	"unicode/utf8"
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
@@ -247,6 +248,9 @@ func (r *result) comparePoints(d *device) {
 // compare compares a value with what the recording says, by the conversion that the device uses, and for plain ones by hand as well.
 func (r *result) compare(name string, p *point, want reading, got devices.Update) {
 	value, quality := p.convert(want)
+	if p.as == asText && want.form == octets && !utf8.ValidString(want.text) { // no recording names its encoding
+		quality = devices.QualityUndecodable
+	}
 	r.equal(name, got, value, quality)
 	plain := p.declared.Scale == 1 && p.declared.Offset == 0 && p.declared.Values == nil && p.as == asAuto
 	if plain && p.declared.Type == model.TypeInt64 && want.numeric() && want.number < 1<<63 && got.Value.Int64() != int64(want.number) {

@@ -15,5 +15,5 @@ tables:
       interface_index: {index: if_index, type: int64, description: Index of the local interface (cdpCacheIfIndex).}
       device_id: {oid: 1.3.6.1.4.1.9.9.23.1.2.1.1.6, type: string, description: "Name, serial number or MAC address of the neighbour (cdpCacheDeviceId)."}
       address: {oid: 1.3.6.1.4.1.9.9.23.1.2.1.1.4, as: ip, description: Address of the neighbour (cdpCacheAddress).}
-      remote_port: {oid: 1.3.6.1.4.1.9.9.23.1.2.1.1.7, as: text, description: Port of the neighbour (cdpCacheDevicePort).}
+      remote_port: {oid: 1.3.6.1.4.1.9.9.23.1.2.1.1.7, type: string, description: Port of the neighbour (cdpCacheDevicePort).}
       platform: {oid: 1.3.6.1.4.1.9.9.23.1.2.1.1.8, as: text, description: Model of the neighbour (cdpCachePlatform).}
