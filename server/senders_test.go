@@ -247,15 +247,15 @@ func TestUndecodableTextRaisesAnAlertUntilItsEncodingIsSet(t *testing.T) {
 }
 
 // keepLosing has a device note a loss whose cause contains a text, once a minute for three minutes.
-func (r *signInNode) keepLosing(device, cause string, send func()) {
-	r.t.Helper()
-	c, _ := r.Tree().Lookup(model.MustPath(device))
+func (n *signInNode) keepLosing(device, cause string, send func()) {
+	n.t.Helper()
+	c, _ := n.Tree().Lookup(model.MustPath(device))
 	for range 3 {
-		r.ahead.Add(int64(time.Minute))
-		since := r.now()
-		r.eventually(func() string { return "the message is not noted" }, func() bool {
+		n.ahead.Add(int64(time.Minute))
+		since := n.now()
+		n.eventually(func() string { return "the message is not noted" }, func() bool {
 			send()
-			losses := r.auth.Senders.All()[c.ID].Losses
+			losses := n.auth.Senders.All()[c.ID].Losses
 			return losses.Last.After(since) && strings.Contains(losses.Cause, cause)
 		})
 	}

@@ -45,7 +45,9 @@ func FuzzTimes(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		ParseTime(text, time.UTC)
 		UnixTime(text)
-		ParseOffset(text)
+		if seconds, ok := ParseOffset(text); ok && max(seconds, -seconds) >= 24*hour {
+			t.Errorf("the offset %q is %d s", text, seconds)
+		}
 		if hour, _, _, ok := Clock(text); ok && hour > 23 || Month(text) > 12 {
 			t.Errorf("%q is out of range", text)
 		}
