@@ -59,7 +59,8 @@ func splitRecords(text string, separator byte, limit int) (records [][]Cell, tru
 func checkSwallowedRows(record string, row []Cell, separator byte, width int) error {
 	mark := string(separator)
 	i := slices.IndexFunc(row, func(c Cell) bool { return strings.Contains(c.Text, "\n") })
-	if i < 0 || strings.Count(record, `"`+mark+`"`) >= len(row)-1 {
+	hasTwoRows := i >= 0 && strings.Count(record, mark) >= 2*(width-1)
+	if !hasTwoRows || strings.Count(record, `"`+mark+`"`) >= len(row)-1 {
 		return nil
 	}
 

@@ -281,6 +281,7 @@ func TestUndecodableMQTTMessageIsNotRefused(t *testing.T) {
 }
 
 func TestTenantHasItsOwnSenderProblem(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	n := startSignInNode(t, nil)
 	c := &cloud{running: n.running, worker: n.running}

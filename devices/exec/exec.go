@@ -112,7 +112,7 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	case err != nil:
 		return err
 	case r.undecodable:
-		return fmt.Errorf("the program's output is not valid %s: check the setting encoding", d.options.encoding.Name())
+		return fmt.Errorf("the program's output is not %s: check the setting encoding", strings.ToUpper(d.options.encoding.Name()))
 	default:
 		values, err = parseOutput(r.output, d.options.points)
 	}
