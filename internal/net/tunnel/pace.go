@@ -65,6 +65,9 @@ func (p *pacer) observe(took time.Duration, full bool) {
 	queued := slices.Min(p.recent) - p.minLatency
 	before := p.lanes()
 	slack := max(-1, float64(targetDelay-queued)/float64(targetDelay))
+	if slack > 0 { // the minimum lags, and on a slow link one more step of growth fills the queue
+		slack = max(0, float64(targetDelay-(took-p.minLatency))/float64(targetDelay))
+	}
 	if full || slack < 0 {
 		p.window = min(Lanes*MaxChunk, max(minLanes*minChunk, p.window*(1+gain*slack/float64(before))))
 	}
