@@ -60,7 +60,8 @@ func (r *reader) holdsClocks(column int) bool {
 func (r *reader) holdsZones(column int) bool {
 	texts, _ := r.distinct(column)
 	hasOnlyZones := !slices.ContainsFunc(texts, func(text string) bool { return !dialect.IsZone(text) })
-	return r.isNamed(column, offsetNames) || hasOnlyZones && !r.isNamedAsStatus(column) && !r.isNamed(column, tagNames)
+	hasOtherName := r.isNamedAsStatus(column) || r.isNamed(column, tagNames)
+	return r.isNamed(column, offsetNames) || hasOnlyZones && !hasOtherName
 }
 
 // dateColumns returns the columns that may have the dates of the value column.
@@ -223,7 +224,8 @@ func (r *reader) checkDayTotals(stamps []stamp) error {
 		isSameDay := s.instant.IsZero() && s.date == last.date && s.date == before.date
 		isDate := s.clock == 0 && len(r.timeText(r.rows[i])) < len(r.timeText(r.rows[i-1]))
 		isMidnight := (r.isWorkbook || s.serial) && last.clock >= evening
-		if isSameDay && isDate && before.clock < last.clock && !isMidnight {
+		followsItsDay := isSameDay && before.clock < last.clock
+		if isDate && followsItsDay && !isMidnight {
 			return invalidRow(r.rows[i], "%.40q has no time of day, and may be the total of the rows above it: remove such rows, or write 24:00", r.timeText(r.rows[i]))
 		}
 	}

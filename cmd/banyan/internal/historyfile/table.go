@@ -92,12 +92,14 @@ func (r *reader) hasIllegibleTime(above [][]model.Cell) bool {
 		return false
 	}
 	isBelowHeader := len(above) > 1 && r.namesTimes(above[len(above)-2])
-	return r.mayHaveTime(row) && !isNumber(row[r.key].Text) || isBelowHeader && row[r.key].Text != ""
+	beginsLikeDate := r.mayHaveTime(row) && !isNumber(row[r.key].Text)
+	return beginsLikeDate || isBelowHeader && row[r.key].Text != ""
 }
 
 // namesTimes reports whether a row has a usual name above the column of times, and names beside it.
 func (r *reader) namesTimes(row []model.Cell) bool {
-	return filled(row) > 1 && r.key < len(row) && slices.Contains(timeNames, normalizeName(row[r.key].Text)) && isText(row)
+	hasTimeName := r.key < len(row) && slices.Contains(timeNames, normalizeName(row[r.key].Text))
+	return hasTimeName && filled(row) > 1 && isText(row)
 }
 
 // findKeyColumn finds the column with most times, and returns a test for a row of data. Numbers count as times
@@ -255,5 +257,6 @@ func (r *reader) isFooter(row, above []model.Cell) bool {
 	label := cmp.Or(textsOf(row)...)
 	isApart := row[0].Record > above[0].Record+1 && r.key < len(row) && row[r.key].Text == ""
 	isUnlabelled := isApart && !slices.ContainsFunc(textsOf(row), isTimeOrInterval)
-	return slices.Contains(totalNames, normalizeName(label)) || isUnlabelled || isText(row) && !r.mayHaveTime(row)
+	isRemark := isText(row) && !r.mayHaveTime(row)
+	return slices.Contains(totalNames, normalizeName(label)) || isUnlabelled || isRemark
 }

@@ -106,7 +106,8 @@ func (r *reader) findUnitInHeader() {
 
 	where, row := "the column "+r.quotedName(r.value), r.table.Header
 	for i := 0; i < len(r.table.Header) && unit == ""; i++ { // one text in all rows may describe them, like "Import (kW)"
-		if texts, _ := r.distinct(i); len(texts) == 1 && (i == r.tag || !r.hasRole(i)) && !isNumeric(texts[0]) {
+		mayDescribe := i == r.tag || !r.hasRole(i)
+		if texts, _ := r.distinct(i); mayDescribe && len(texts) == 1 && !isNumeric(texts[0]) {
 			unit, _ = r.unitIn(texts[0])
 			where, certain = "the column "+r.quotedName(i), false
 		}
