@@ -273,14 +273,15 @@ func TestTenantSeesNoOtherByAnyWayIn(t *testing.T) {
 		if status, raw := c.post("/banyan.api.v1.TreeService/Call", globex.token, queued); status != http.StatusOK {
 			t.Fatalf("%d %s", status, raw)
 		}
+		planted := c.plantFeatures(globex)
 		before := c.worker.revisionsBelow(globex.own) + c.revisionsBelow("/users")
 
 		var aims []aim
-		for _, path := range []string{
-			globex.home, globex.home + "/devices/pump", globex.home + "/reports/all", globex.own + "/users", "/users/globex.admin",
-			globex.home + plantSite + "/devices/pump", globex.home + "/probes/plant", c.prefix + "/links/globex.plant",
-			"/", "/tenants", c.prefix + "/tenants", "/users", c.prefix + "/system", "/events",
-		} {
+		for _, path := range append(planted,
+			globex.home, globex.home+"/devices/pump", globex.home+"/reports/all", globex.own+"/users", "/users/globex.admin",
+			globex.home+plantSite+"/devices/pump", globex.home+"/probes/plant", c.prefix+"/links/globex.plant",
+			"/", "/tenants", c.prefix+"/tenants", "/users", c.prefix+"/system", "/events",
+		) {
 			aims = append(aims, aimsAt(path, own, alert)...)
 		}
 		var asking sync.WaitGroup
