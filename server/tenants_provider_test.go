@@ -60,10 +60,7 @@ func TestTenantIsToldTheRightPath(t *testing.T) {
 		t.Errorf("in a batch: %s", raw)
 	}
 
-	c.ok(acme.token, "create "+acme.home+"/channels/w webhook", "url=http://127.0.0.1:1/", "enabled=false")
-	for _, channel := range []string{acme.home + "/channels/w", "/channels/w"} {
-		c.refuses("write it like /tenants/acme/channels/w", acme.token, "create "+acme.home+"/routes/r route", "channel="+channel)
-		c.refuses("write it like /tenants/acme/channels/w", acme.token, "create "+acme.home+"/reports/r table", "variables=setpoint", "channel="+channel)
-	}
+	c.refuses("the tenant's folder channels lists them", acme.token, "create "+acme.home+"/routes/r route", "channel=/channels/w")
+	c.refuses("the tenant's folder channels lists them", acme.token, "create "+acme.home+"/reports/r table", "variables=setpoint", "channel=/channels/w")
 	c.refuses("banyan ls /channels", c.token, "create /routes/r route", "channel=/channels/w")
 }

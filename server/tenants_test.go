@@ -200,7 +200,7 @@ func TestTenantCreatesOnlyListedKinds(t *testing.T) {
 		c.refuses("a device must be below /tenants/acme/devices", acme.token, "create "+acme.home+"/x simulator")
 		c.refuses("minimum poll_interval is 1s", acme.token, "create "+acme.home+"/devices/x simulator", "poll_interval=10ms")
 		c.refuses("0 to 100", acme.token, "create "+acme.home+"/devices/x simulator", "rate=-1")
-		c.refuses("outside of the tenant", acme.token, "create "+acme.home+"/alerts/x alert", "watch=/devices/*:state", "when=true")
+		c.refuses("outside of the tenant", acme.token, "create "+acme.home+"/alerts/x alert", "watch=/tenants/globex/devices/*:state", "when=true")
 		c.refuses("403", acme.token, "set "+acme.home+":allow", "0.0.0.0/0")
 		c.refuses("403", acme.token, "set /tenants/acme:max_devices", "1000")
 		c.refuses("403", acme.token, "call /tenants/acme:delete", "name=acme")

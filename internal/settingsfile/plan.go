@@ -8,6 +8,7 @@ import (
 
 	"banyan/internal/picture"
 	"banyan/internal/text/secrettext"
+	"banyan/internal/text/tenantpath"
 	"banyan/internal/text/yamlfile"
 	"banyan/model"
 )
@@ -360,7 +361,7 @@ func (p *planner) compare(existing *Context, s *Setting, v model.Value, e *Edit)
 	if existing != nil {
 		before = existing.value(s)
 	}
-	if effective.Equal(before) || existing != nil && isStoredAs(existing.Kind, s, effective, before) {
+	if effective.Equal(before) || existing != nil && isStoredAs(existing, s, effective, before) {
 		return
 	}
 	if existing != nil && p.leavesMasked(existing, s, effective, before) {
@@ -383,9 +384,20 @@ func (p *planner) compare(existing *Context, s *Setting, v model.Value, e *Edit)
 	e.changes = append(e.changes, change)
 }
 
-// isStoredAs reports whether the node would normalize v to the stored value, as it does with SVG.
-func isStoredAs(kind *Kind, s *Setting, v, stored model.Value) bool {
-	if kind.Name != picture.Kind || s.Name != picture.Setting {
+// isStoredAs reports whether the node would normalize v to the stored value, as it does with SVG
+// and with the paths in a tenant's settings.
+func isStoredAs(c *Context, s *Setting, v, stored model.Value) bool {
+	if home, inside := tenantpath.HomeOf(c.Path); inside && s.Type != model.TypeBytes {
+		atOwner := model.MustPath("/tenants/" + home.Base())
+		switch {
+		case s.Type == model.TypeRef:
+			atOwner = home
+		case c.Kind.Name == kindStatusPage: // it names devices as the front node does
+			stored = tenantpath.Resolve(stored, atOwner)
+		}
+		return tenantpath.Resolve(v, atOwner).Equal(stored)
+	}
+	if c.Kind.Name != picture.Kind || s.Name != picture.Setting {
 		return false
 	}
 	clean, err := picture.Stored(v.Bytes())

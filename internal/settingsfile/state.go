@@ -150,7 +150,8 @@ const (
 	kindExport = "export"
 	kindMount  = "mount"
 
-	kindProfile = "device-profile"
+	kindProfile    = "device-profile"
+	kindStatusPage = "status-page"
 )
 
 // omitReason returns why a context is omitted from a file for scope, or "" if it is included.

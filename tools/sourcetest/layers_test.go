@@ -98,6 +98,8 @@ var folders = []folder{
 		above: "model defines the values and errors that checked text becomes"},
 	{name: "internal/text/secrettext", layer: 2, shared: true,
 		above: "model defines the values in which secrets are masked"},
+	{name: "internal/text/tenantpath", layer: 2, shared: true,
+		above: "model defines the paths and values that are resolved"},
 	{name: "internal/text/severity", layer: 2, shared: true,
 		above: "model defines the severities that other programs' levels map to"},
 	{name: "internal/text/shipper", layer: 2, shared: true,

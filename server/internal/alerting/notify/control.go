@@ -273,7 +273,7 @@ func checkChannel(p *controller.Proposal, use targetRef, accepts func(kind strin
 	case !decision.Visible && (path.Parent() == oncall.Folder || path.Parent() == controller.UsersPath):
 		return invalid.Setting(use.setting, "create it first", "there is no rota or user %s", path)
 	case !decision.Visible:
-		return invalid.Setting(use.setting, isolation.ChannelRemedy(p.Tree, p.Path, path), "there is no channel %s", path)
+		return invalid.Setting(use.setting, isolation.ChannelRemedy(p.Tree, p.Path), "there is no channel %s", path)
 	case !accepts(c.Schema.Kind):
 		return invalid.Setting(use.setting, "name a context of kind webhook, email, xmpp or alertmanager; a route also takes a rota or a user", "%s is of kind %s", path, c.Schema.Kind)
 	case !controller.Own(&c):

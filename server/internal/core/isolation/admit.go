@@ -26,7 +26,7 @@ const (
 )
 
 // Admit refuses a creation or a change that is not allowed below a tenant, regardless of the
-// caller.
+// caller. It resolves the paths in its settings that are relative to the tenant's home.
 func Admit(p *controller.Proposal, kinds controller.Kinds) error {
 	tenant, inside := Above(p.Tree, p.Path)
 	if !inside {
@@ -45,6 +45,7 @@ func Admit(p *controller.Proposal, kinds controller.Kinds) error {
 		}
 	}
 
+	resolvePaths(p, kinds.Declared(p.Schema.Kind), &tenant)
 	for _, s := range p.Settings {
 		if at := p.Schema.SettingIndex(s.Name); at >= 0 && p.Schema.Settings[at].Local {
 			return model.Errorf(model.KindDenied, "%s refers to the host, and a tenant cannot use it", s.Name)
@@ -109,7 +110,7 @@ func admitWatch(p *controller.Proposal, tenant model.Path) error {
 		if pattern, err := model.ParsePattern(text); err == nil && !pattern.MayMatchBelow(tenant) {
 			return &model.Error{
 				Kind: model.KindInvalid, Name: "watch", Detail: pattern.String() + " is outside of the tenant",
-				Remedy: "write it like " + tenant.String() + "/devices/*:temperature",
+				Remedy: "write it like /devices/*:temperature",
 			}
 		}
 	}
@@ -117,20 +118,11 @@ func admitWatch(p *controller.Proposal, tenant model.Path) error {
 }
 
 // ChannelRemedy returns the hint for a context at path that names a channel which it cannot find.
-func ChannelRemedy(in controller.View, path, channel model.Path) string {
-	tenant, inside := Above(in, path)
-	if !inside {
-		return "create it first; `banyan ls /channels` lists them"
-	}
-	if tenant.Path.Contains(channel) {
+func ChannelRemedy(in controller.View, path model.Path) string {
+	if _, inside := Above(in, path); inside {
 		return "create it first; the tenant's folder channels lists them"
 	}
-	own := tenant.Path.String() + "/"
-	_, below, found := strings.Cut(channel.String(), own) // as the front node shows it
-	if !found {
-		below = "channels/" + channel.Base()
-	}
-	return "write it like " + own + below
+	return "create it first; `banyan ls /channels` lists them"
 }
 
 // admitLoad limits the load that one device can cause: its poll interval, and a simulator's size.

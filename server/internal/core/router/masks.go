@@ -8,6 +8,7 @@ import (
 	"banyan/internal/text/secrettext"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/tree"
 )
 
@@ -66,9 +67,11 @@ func isUnchanged(c *tree.Context, a *model.Argument) bool {
 }
 
 // unmaskForwarded applies unmasked to a request for another node. A mask is sent on only if it came from
-// there. An owner that masks nothing would store it.
+// there. An owner that masks nothing would store it. It also resolves the references that are relative
+// to a tenant's home.
 func (r *Router) unmaskForwarded(q *Request) (err error) {
 	resolve := func(op controller.Op, path model.Path, settings []model.Argument) ([]model.Argument, error) {
+		settings = isolation.ResolveReferences(r.tree, path, settings)
 		if c, there := r.tree.Lookup(path); there && op == controller.OpSet {
 			return unmasked(&c, settings)
 		}
@@ -77,7 +80,7 @@ func (r *Router) unmaskForwarded(q *Request) (err error) {
 
 	switch q.Op {
 	case controller.OpCreate:
-		_, err = unmasked(nil, q.Arguments)
+		q.Arguments, err = resolve(q.Op, q.Path, q.Arguments)
 	case controller.OpSet:
 		var given []model.Argument
 		if given, err = resolve(q.Op, q.Path, []model.Argument{{Name: q.Name, Value: q.Value}}); err == nil {

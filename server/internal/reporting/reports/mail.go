@@ -89,7 +89,7 @@ func mailChannel(view controller.View, rights *access.Decider, who access.Princi
 
 	switch {
 	case !decision.Visible:
-		return c, invalid.Setting(settingChannel, isolation.ChannelRemedy(view, report, path), "there is no channel %s", path)
+		return c, invalid.Setting(settingChannel, isolation.ChannelRemedy(view, report), "there is no channel %s", path)
 	case c.Schema.Kind != notify.KindEmail || !controller.Own(&c):
 		return c, invalid.Setting(settingChannel, "name a channel of kind email on this node", "%s cannot send this node's mail", path)
 	}
