@@ -21,6 +21,7 @@ const notAllowed = "not on the tenant's allow-list"
 // stand for ports.
 var connecting = map[string][]string{
 	"alertmanager":       {"url=http://localhost:TCP"},
+	"desk":               {"preset=redmine url=http://localhost:TCP project=ops token=t enabled=false"},
 	"dns":                {"server=localhost:UDP name=example.org", "server=localhost:TCP name=example.org transport=tcp"},
 	"email":              {"server=localhost:TCP tls=none from=a@example.org to=b@example.org"},
 	"http":               {"url=http://localhost:TCP/", "url=http://127.0.0.2:1/ proxy=http://localhost:TCP"},
@@ -48,6 +49,7 @@ func connects(kind string) string {
 var notConnecting = []string{
 	"check-override", "alert", "dashboard", "site-plan", "folder", "logo", "maintenance", "meter-change", "meter-type", "plant", "route", "simulator",
 	"status-page", "status-notice",
+	"incident-policy", "procedure", "model",
 	"tenant-probe",                                                                       // it is dialled
 	"table", "alert-report", "availability-report", "consumption-report", "query-report", // they mail through a channel
 }
@@ -110,6 +112,9 @@ func TestTenantReachesOnlyItsAllowList(t *testing.T) {
 			for i, settings := range connecting[kind] {
 				tcp, udp, hits := trap(t, func(net.Conn) {})
 				p := pointed{kind, fmt.Sprintf("%s/devices/%s-%d", acme.home, kind, i), hits}
+				if kind == "desk" {
+					p.path = acme.home + "/desks/it"
+				}
 				settings = strings.NewReplacer("TCP", tcp, "UDP", udp).Replace(settings)
 				if c.kinds.IsDevice(kind) {
 					settings += " poll_interval=1s"

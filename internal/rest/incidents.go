@@ -42,7 +42,7 @@ type NewIncident struct {
 	Alerts    []string `json:"alerts,omitempty" nullable:"false" doc:"The IDs of open alerts."`
 	Note      string   `json:"note,omitempty" doc:"What is known so far; at most 8000 bytes."`
 	Procedure string   `json:"procedure,omitempty" doc:"The name or path of a procedure of the incident's node."`
-	At        string   `json:"at,omitempty" example:"/sites/berlin" doc:"Where the node is mounted at which it is to live; by default this node."`
+	At        string   `json:"at,omitempty" example:"/sites/berlin" doc:"Where the node is mounted at which it is to live, or a tenant; by default this node, or the caller's tenant."`
 	Nonce     string   `json:"nonce,omitempty" maxLength:"255" doc:"A repeat with the same nonce opens no second incident."`
 }
 

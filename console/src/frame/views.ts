@@ -71,7 +71,6 @@ export const MENU: Entry[] = [
       { id: 'alert-history', title: 'Alert history', tab: 'History', component: Alerts },
       lazy('incidents', 'Incidents', () => import('../views/incidents/Incidents.svelte'), {
         key: 'i',
-        offered: notTenant,
         pinned: { icon: 'incidents', kinds: ['incident', 'incident-policy'] },
       }),
       section('definitions', { tab: 'Definitions' }),

@@ -29,3 +29,19 @@ func TestOtherHostsLeavesOutThisOne(t *testing.T) {
 		t.Error("it equals the list that allows nothing")
 	}
 }
+
+func TestSparingHosts(t *testing.T) {
+	list, err := Parse("0.0.0.0/0, 127.0.0.2, 127.0.0.3:80, 198.51.100.7:443")
+	if err != nil {
+		t.Fatal(err)
+	}
+	list = list.SparingHosts(netip.MustParseAddr("198.51.100.7"))
+	for address, want := range map[string]bool{
+		"198.51.100.8:80": true, "198.51.100.7:443": true, "127.0.0.3:80": true,
+		"198.51.100.7:80": false, "127.0.0.1:80": false, "127.0.0.2:80": false, "127.0.0.3:81": false, "169.254.1.1:80": false,
+	} {
+		if got := list.Allows(netip.MustParseAddrPort(address)); got != want {
+			t.Errorf("%s: allowed is %v", address, got)
+		}
+	}
+}

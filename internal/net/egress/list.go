@@ -22,7 +22,8 @@ const public = "public"
 type List struct {
 	entries    []entry
 	otherHosts bool         // see OtherHosts
-	members    []netip.Addr // likewise
+	members    []netip.Addr // likewise, and see SparingHosts
+	spareHosts bool
 }
 
 type entry struct {
@@ -98,10 +99,14 @@ func (l *List) Allows(to netip.AddrPort) bool {
 		return false
 	}
 	if l.otherHosts {
-		return isOtherHost(addr) && !slices.ContainsFunc(l.members, func(m netip.Addr) bool { return m.Unmap().WithZone("") == addr })
+		return l.isElsewhere(addr)
 	}
+	onlyExact := l.spareHosts && !l.isElsewhere(addr)
 	return slices.ContainsFunc(l.entries, func(e entry) bool {
 		if e.port != 0 && e.port != to.Port() {
+			return false
+		}
+		if onlyExact && (e.port == 0 || !e.prefix.IsSingleIP()) {
 			return false
 		}
 		return e.prefix.Contains(addr) || !e.prefix.IsValid() && isPublic(addr)
@@ -116,7 +121,8 @@ func (l *List) Equal(other *List) bool {
 	if l == nil || other == nil {
 		return false
 	}
-	return l.otherHosts == other.otherHosts && slices.Equal(l.entries, other.entries) && slices.Equal(l.members, other.members)
+	sameMode := l.otherHosts == other.otherHosts && l.spareHosts == other.spareHosts
+	return sameMode && slices.Equal(l.entries, other.entries) && slices.Equal(l.members, other.members)
 }
 
 var (

@@ -45,7 +45,7 @@ so that routes page for it.`,
 	cmd.Flags().StringVar(&q.Severity, "severity", "", "its `SEVERITY`; by default the highest of the alerts, or error")
 	cmd.Flags().StringVar(&q.Note, "note", "", "a first note with this `TEXT`")
 	cmd.Flags().StringVar(&q.Procedure, "procedure", "", "attach the procedure with this `NAME`")
-	cmd.Flags().StringVar(&q.At, "at", "", "open it at the node that is mounted at this `PATH`")
+	cmd.Flags().StringVar(&q.At, "at", "", "open it at the node that is mounted at this `PATH`, or in the tenant there")
 	_ = cmd.RegisterFlagCompletionFunc("alert", c.CompleteAlert) // the flag exists
 	return cmd
 }

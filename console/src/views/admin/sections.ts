@@ -247,7 +247,18 @@ export type SectionId = keyof typeof ALL;
 export const SECTIONS: Record<SectionId, Section> = ALL;
 
 /** What a tenant's administrator is offered, besides what everyone is. These sections show its home. */
-const FOR_TENANTS = ['definitions', 'built-in', 'channels', 'routes', 'removed', 'tenants'];
+const FOR_TENANTS = [
+  'definitions',
+  'built-in',
+  'incident-policies',
+  'procedures',
+  'channels',
+  'routes',
+  'desks',
+  'models',
+  'removed',
+  'tenants',
+];
 
 /** Whether the user has a use for a section, at this node or at one of the given sites. */
 export function isOffered(id: SectionId, sites: string[]): boolean {

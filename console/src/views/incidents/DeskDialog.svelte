@@ -1,9 +1,9 @@
-<!-- Hands an incident over to a service desk of its own node, or of a tier above that. -->
+<!-- Hands an incident over to a service desk of its own node or tenant, or of a tier above that. -->
 <script lang="ts">
   import { Resource } from '../../api/resource.svelte';
   import { call, find } from '../../api/tree';
   import type { Incident } from '../../api/types';
-  import { base, within } from '../../format/paths';
+  import { base, parent, within } from '../../format/paths';
   import { toast } from '../../state/overlays.svelte';
   import { useSites } from '../../state/overview.svelte';
   import Dialog from '../../ui/Dialog.svelte';
@@ -14,7 +14,7 @@
   const sites = useSites();
   const found = new Resource((signal) => find({ kind: 'desk', limit: 1000 }, signal));
   const desks = $derived(
-    found.value?.children.filter(({ path }) => within(incident.path, sites.of(path)?.path ?? '/')) ?? [],
+    found.value?.children.filter(({ path }) => within(incident.path, parent(parent(path)))) ?? [],
   );
   let desk = $state('');
 

@@ -123,9 +123,9 @@
           title="No unresolved incidents{unreachable.length || list.problem ? ' are known' : ''}"
           text="An incident gathers alerts under one owner, with one timeline. Open one from an alert, or let a policy do it."
         >
-          {#if session.can('/incident-policies', 'configure')}<a class="button" href={route.to('incident-policies')}>
-              Incident policies
-            </a>{/if}
+          {#if session.can(`${session.tenant?.home ?? ''}/incident-policies`, 'configure')}
+            <a class="button" href={route.to('incident-policies')}>Incident policies</a>
+          {/if}
         </Empty>
       {/if}
       {#if next}

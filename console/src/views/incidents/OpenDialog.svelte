@@ -20,6 +20,7 @@
   const places = $derived(sites.all.map((one) => one.path).filter(offers));
 
   function usualSite(): string {
+    if (session.tenant) return session.tenant.home;
     const ofAlert = alerts[0] && sites.of(alerts[0].context)?.path;
     return offers('/') ? '/' : (ofAlert ?? places[0] ?? '/');
   }
@@ -54,7 +55,7 @@
       {#each SEVERITIES as one (one)}<option value={one}>{capital(one)}</option>{/each}
     </select>
   </label>
-  {#if places.length > 1}
+  {#if places.length > 1 && !session.tenant}
     <div class="stack tight">
       <SitePicker bind:site label="Lives at" {offers} />
       <p class="hint">That node and the tiers above it can see it. The nodes below it cannot.</p>

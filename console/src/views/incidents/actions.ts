@@ -3,8 +3,7 @@ import type { IncidentAction } from '../../api/types';
 import { toastFailure } from '../../state/overlays.svelte';
 import { session } from '../../state/session.svelte';
 
-/** Tenants have no incidents of their own. */
-export const mayOpen = () => !session.tenant && session.canAnywhere('operate');
+export const mayOpen = () => session.canAnywhere('operate');
 
 /** Acts on an incident, and reports what had no effect. Its page shows the rest. */
 export async function perform(id: string, action: IncidentAction): Promise<void> {

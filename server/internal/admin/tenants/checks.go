@@ -9,6 +9,7 @@ import (
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/core/releases"
+	"banyan/server/internal/workflows/incidents/keeper"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -34,6 +35,8 @@ func (s *Service) missingChecks(tenant model.Path) (changes []store.Change) {
 	names := []string{builtin.Checks, builtin.BlindLimit}
 	if s.Releases.AllRun(releases.Format7) { // an older release would page for every suspended device, and end no sender's alert
 		names = append(names, builtin.DeviceCutOff, builtin.SenderProblem)
+		names = append(names, s.definitionsForIncidents(tenant)...)
+		changes = append(changes, keeper.MissingFolder(&s.Env, tenant)...)
 	}
 	for _, name := range names {
 		if at := checks.Beside(tenant, model.MustPath("/alerts/"+name)); !hasAnything(s.Tree, at) {
@@ -43,12 +46,28 @@ func (s *Service) missingChecks(tenant model.Path) (changes []store.Change) {
 	return changes
 }
 
-// completeChecks creates the contexts for checks that an existing tenant lacks.
-func (s *Service) completeChecks(ctx context.Context, tenant *tree.Context) {
-	if homeOf(tenant) != tenant.Path {
-		return
+// definitionsForIncidents names the built-in definitions that a tenant needs for its incidents, desks and
+// policies. Those that watch a folder wait until it has something, so that other tenants do not pay for them.
+func (s *Service) definitionsForIncidents(tenant model.Path) []string {
+	names := []string{builtin.IncidentWaiting}
+	for name, watched := range map[string]string{builtin.DeskFailing: "desks", builtin.PolicyFailing: "incident-policies"} {
+		if folder, _ := tenant.Child(watched); hasAnything(s.Tree, folder) {
+			names = append(names, name)
+		}
 	}
-	if err := s.create(ctx, tenant, s.missingChecks(tenant.Path)); err != nil && ctx.Err() == nil {
+	return names
+}
+
+// completeChecks creates the contexts for checks and incidents that an existing tenant lacks. The front
+// node has only a folder for the incidents that its own policies open.
+func (s *Service) completeChecks(ctx context.Context, tenant *tree.Context) {
+	var missing []store.Change
+	if homeOf(tenant) == tenant.Path {
+		missing = s.missingChecks(tenant.Path)
+	} else {
+		missing = keeper.MissingFolder(&s.Env, tenant.Path)
+	}
+	if err := s.create(ctx, tenant, missing); err != nil && ctx.Err() == nil {
 		s.Log.Warn("a tenant's checks cannot be set up now", "tenant", tenant.Path, "error", err)
 	}
 }
@@ -57,7 +76,11 @@ func (s *Service) completeChecks(ctx context.Context, tenant *tree.Context) {
 // path. New tenants are left to provision.
 func (s *Service) restoreChecks(ctx context.Context) {
 	s.eachTenant(func(tenant *tree.Context, _ *account) {
-		if _, there := checks.Of(s.Tree, tenant.Path); there {
+		_, provisioned := checks.Of(s.Tree, tenant.Path)
+		if homeOf(tenant) != tenant.Path {
+			provisioned = s.Router.Has(model.MustPath(tenant.Path.String() + "/users"))
+		}
+		if provisioned {
 			s.completeChecks(ctx, tenant)
 		}
 	})

@@ -12,6 +12,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/router"
+	"banyan/server/internal/workflows/incidents/keeper"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -163,6 +164,8 @@ func (s *Service) provision(ctx context.Context, path model.Path, withUsers bool
 		}
 		add("alerts/device-down", alerts.KindDefinition, "", deviceDown(path))
 		changes = append(changes, s.missingChecks(path)...)
+	} else {
+		changes = append(changes, keeper.MissingFolder(&s.Env, path)...)
 	}
 	return s.create(ctx, &tenant, changes)
 }

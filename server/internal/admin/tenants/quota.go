@@ -38,6 +38,9 @@ func countsAgainstQuota(c *tree.Context) bool {
 	return c.Schema.Kind != access.KindOpenAlert && !forChecks(c)
 }
 
+// incidentKinds do not count against max_contexts, unless they are a probe's. Package keeper limits them.
+var incidentKinds = []string{access.KindIncidents, access.KindIncident, access.KindIncidentEntry}
+
 // usageOf counts what is below a tenant, on its probes too. mu is held.
 func (s *Service) usageOf(tenant *tree.Context, a *account) usage {
 	if head := s.Tree.ChangeHead(); !a.counted || a.mounted && a.head != head {
@@ -46,7 +49,8 @@ func (s *Service) usageOf(tenant *tree.Context, a *account) usage {
 		a.head = head
 		a.countedAt = time.Now()
 		s.Tree.Walk(tenant.Path, nil, func(c *tree.Context) bool {
-			if c.Path != tenant.Path && countsAgainstQuota(c) {
+			ownIncident := controller.Own(c) && slices.Contains(incidentKinds, c.Schema.Kind)
+			if c.Path != tenant.Path && countsAgainstQuota(c) && !ownIncident {
 				a.usage.add(s.Kinds.IsDevice(c.Schema.Kind))
 				delete(a.reserved, c.Path)
 			}
@@ -75,6 +79,9 @@ func (s *Service) Admit(changes []store.Change, isDevice map[model.SchemaHash]bo
 	for _, change := range changes {
 		create, is := change.(store.Create)
 		if !is || create.Schema == s.Kinds[access.KindOpenAlert].Schema.Hash || s.createsForChecks(&create) {
+			continue
+		}
+		if slices.ContainsFunc(incidentKinds, func(kind string) bool { return s.Kinds[kind].Schema.Hash == create.Schema }) {
 			continue
 		}
 		if tenant, inside := isolation.Above(s.Tree, create.Path); inside && !s.Router.Has(create.Path) {

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"banyan/internal/invalid"
+	"banyan/internal/net/egress"
 	"banyan/internal/net/httpclient"
 	"banyan/server/internal/core/controller"
 )
@@ -39,6 +40,9 @@ type Client struct {
 	Secrets []string // masked in errors, in case the server repeats them
 
 	Unauthorized string // a hint for the status 401; may be empty
+
+	// Allowed returns the addresses that a request may reach now. If it is nil, all may be reached.
+	Allowed func() *egress.List
 }
 
 // BaseURL validates the setting with an API's address, and returns it without a final slash.
@@ -101,6 +105,9 @@ func (c *Client) Get(ctx context.Context, path string, answer any) error {
 
 // Do sends one request. Both body and answer may be nil.
 func (c *Client) Do(ctx context.Context, method, path string, body, answer any) error {
+	if c.Allowed != nil {
+		ctx = egress.With(ctx, c.Allowed())
+	}
 	var connected atomic.Bool
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }})
 	request, err := c.request(ctx, method, path, body)

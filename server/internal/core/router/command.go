@@ -12,6 +12,7 @@ import (
 	"banyan/model"
 	"banyan/proto/modelv1"
 	"banyan/server/internal/core/audit"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/senders"
 	"banyan/store"
 )
@@ -53,9 +54,13 @@ func (r *Router) runTracked(
 // noteOutOfRange reports a refused value to the alert sender-problem, because a program or a corrective
 // action may ignore the error. A caller that waits for confirmation, as the console does, sees it.
 func (r *Router) noteOutOfRange(who access.Principal, path model.Path, violation string) {
+	cause := violation
+	if _, ofTenant := isolation.Above(r.tree, path); !ofTenant { // a tenant sees the alert, and the caller may be the provider's user
+		cause = fmt.Sprintf("%s (from %s)", violation, who.Chain)
+	}
 	if c, exists := r.tree.Lookup(path); exists {
 		r.senders.Note(c.ID, senders.Outcome{
-			To: path, Cause: fmt.Sprintf("%s (from %s)", violation, who.Chain), Partial: true, Command: true,
+			To: path, Cause: cause, Partial: true, Command: true,
 			Hint: "Correct the value at its sender. Or, " + command.HintLimits + ".",
 		})
 	}

@@ -70,12 +70,29 @@ func (s Sight) withoutHiddenSites(alert access.Entity, text string) string {
 	return text
 }
 
+// TenantHolder begins the holder of a ticket whose desk is a tenant's, in the form tenant:NAME/DESK. It
+// has no node's ID, so that it stays valid when the tenant moves.
+const TenantHolder = "tenant:"
+
+// TenantDesk returns the path of the desk that holds an incident's ticket, if that is a desk of the
+// tenant above the incident.
+func TenantDesk(incident model.Path, holder string) (model.Path, bool) {
+	rest, ofTenant := strings.CutPrefix(holder, TenantHolder)
+	tenant, desk, _ := strings.Cut(rest, "/")
+	above, _, inside := strings.Cut(incident.String(), "/tenants/"+tenant+"/")
+	path, err := model.ParsePath(above + "/tenants/" + tenant + "/desks/" + desk)
+	return path, ofTenant && inside && err == nil
+}
+
 // Holder returns the holder of an incident's ticket, NODE/DESK, with HiddenDesk as the name if the reader
 // may not see that desk. For a desk that is not in the tree, a user needs the right on a local one of
 // its name. An export leaves such a holder as it is, because the desk may be at its consumer.
 func (s Sight) Holder(incident model.Path, holder string) string {
 	node, name, _ := strings.Cut(holder, "/")
-	desk, found := below(model.Root, "/desks/"+name), false
+	desk, found := TenantDesk(incident, holder)
+	if !found {
+		desk = below(model.Root, "/desks/"+name)
+	}
 	for root := incident; !found && !root.IsRoot(); {
 		root = root.Parent()
 		at := below(root, "/desks/"+name)

@@ -23,6 +23,8 @@ type About struct {
 	// Follows means that a user with related rights on the subject of the first quote also has them
 	// on the incident or entry.
 	Follows bool `json:"follows,omitempty"`
+	// InTenant means that the incident is in a tenant's folder, and not in that of its node.
+	InTenant bool `json:"in_tenant,omitempty"`
 }
 
 // Quote is an alert, or the target of a command.
@@ -166,7 +168,8 @@ func movedQuotes(quotes []access.Entity, to func(model.Path) (model.Path, bool))
 	return moved
 }
 
-// readIncident derives the subject of ROOT/incidents, ROOT/incidents/ID or ROOT/incidents/ID/ENTRY.
+// readIncident derives the subject of ROOT/incidents, ROOT/incidents/ID or ROOT/incidents/ID/ENTRY,
+// or of the same below ROOT/tenants/NAME.
 func (x *Index) readIncident(c *tree.Context) access.Subject {
 	kind, root := c.Schema.Kind, c.Path.Parent()
 	switch kind {
@@ -175,16 +178,20 @@ func (x *Index) readIncident(c *tree.Context) access.Subject {
 	case access.KindIncidentEntry:
 		root = root.Parent().Parent()
 	}
+
+	var about About
+	text := c.SettingNamed(SettingAbout).Text()
+	readable := len(text) <= maxAboutBytes && json.Unmarshal([]byte(text), &about) == nil
+	if about.InTenant {
+		root = root.Parent().Parent()
+	}
 	if reach := x.reachOf(c); !reach.Contains(root) {
 		root = reach
 	}
 	if kind == access.KindIncidents {
 		return access.Subject{Kind: kind, Root: root, Path: root}
 	}
-
-	var about About
-	text := c.SettingNamed(SettingAbout).Text()
-	if len(text) > maxAboutBytes || json.Unmarshal([]byte(text), &about) != nil {
+	if !readable {
 		return access.Subject{Kind: kind, Root: root, Unreadable: true}
 	}
 	for _, q := range about.Quotes {

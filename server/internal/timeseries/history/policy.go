@@ -87,7 +87,10 @@ type selection struct {
 
 // defaultPolicy applies where no other does.
 var defaultPolicy = policy{Rule: archive.Rule{Record: true, KeepsPrompt: true, DoubtsSameTime: true}, selection: selection{
-	paths: []model.Pattern{model.MustPattern("/devices/**"), model.MustPattern("/models/**"), model.MustPattern("/tenants/*/devices/**")}, variables: []string{"*"},
+	paths: []model.Pattern{
+		model.MustPattern("/devices/**"), model.MustPattern("/models/**"), model.MustPattern("/tenants/*/devices/**"), model.MustPattern("/tenants/*/models/**"),
+	},
+	variables: []string{"*"},
 }}
 
 func selectionOf(setting func(string) model.Value) (selection, error) {

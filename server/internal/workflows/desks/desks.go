@@ -3,6 +3,7 @@
 package desks
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -11,13 +12,20 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/runas"
+	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/workflows/desks/ticketsync"
 	"banyan/server/internal/workflows/incidents/ticket"
 	"banyan/tree"
 )
 
-const maxDesks = 32
+// The limits on desks. Those of tenants do not count against the node's.
+const (
+	maxDesks         = 32
+	maxDesksInTenant = 4
+)
 
 var root = model.MustPath("/desks")
 
@@ -52,8 +60,19 @@ func Module(cfg Config) controller.Module {
 
 func isDesk(c tree.Context) bool { return c.Schema.Kind == kindDesk }
 
-func desksIn(t controller.View) []tree.Context {
-	return slices.DeleteFunc(controller.DirectlyBelow(t, root), func(c tree.Context) bool { return !isDesk(c) })
+func desksIn(t controller.View, folder model.Path) []tree.Context {
+	return slices.DeleteFunc(controller.DirectlyBelow(t, folder), func(c tree.Context) bool { return !isDesk(c) })
+}
+
+// all returns the desks of the node and of its tenants.
+func (m *desks) all() []tree.Context {
+	found := desksIn(m.Tree, root)
+	for _, tenant := range controller.DirectlyBelow(m.Tree, isolation.Root) {
+		if folder, _ := tenant.Path.Join(root); tenant.Schema.Kind == isolation.Kind {
+			found = append(found, desksIn(m.Tree, folder)...)
+		}
+	}
+	return found
 }
 
 func (m *desks) observe(changed []tree.Context, removed []tree.Tombstone) {
@@ -65,15 +84,18 @@ func (m *desks) observe(changed []tree.Context, removed []tree.Tombstone) {
 // Check validates a desk, and makes whoever changes it its author.
 func (m *desks) Check(ctx context.Context, p *controller.Proposal) error {
 	onlySwitched := p.At != nil && !slices.ContainsFunc(p.Settings, func(a model.Argument) bool { return a.Name != "enabled" })
-	switch {
+	setsAddress := slices.ContainsFunc(p.Settings, func(a model.Argument) bool { return slices.Contains(addressSettings, a.Name) })
+	switch ofNode := p.Path.Parent() == root; {
 	case p.Op == controller.OpRemove, onlySwitched:
 		return nil
-	case p.Path.Parent() != root:
-		return controller.Misplaced(kindDesk, root)
-	case p.Op == controller.OpCreate && len(desksIn(p.Tree)) >= maxDesks:
+	case ofNode && setsAddress && p.Rights.IsFromLink(p.By):
+		return model.Errorf(model.KindDenied, "only a user who was created at this node can set the address and the credentials of its desks")
+	case ofNode && p.Op == controller.OpCreate && len(desksIn(p.Tree, root)) >= maxDesks:
 		return model.Errorf(model.KindExhausted, "a node has at most %d desks", maxDesks)
+	case !ofNode && !m.Releases.AllRun(releases.Format7):
+		return &model.Error{Kind: model.KindConflict, Detail: "an older release would not run a tenant's desk", Remedy: "finish the upgrade first"}
 	}
-	if err := runas.RefuseGiven(p); err != nil {
+	if err := cmp.Or(isolation.AdmitInFolder(p, root, maxDesksInTenant), runas.RefuseGiven(p)); err != nil {
 		return err
 	}
 
@@ -84,7 +106,7 @@ func (m *desks) Check(ctx context.Context, p *controller.Proposal) error {
 			values[s.Name], _ = m.Store.Secret(ctx, p.At.ID, s.Name) // if it cannot be read, the user has to give it again
 		}
 	}
-	if _, err := values.config(); err != nil {
+	if _, err := values.config(nil); err != nil {
 		return err
 	}
 	return runas.Sign(p)
@@ -106,12 +128,15 @@ func (m *desks) open(ctx context.Context, c *tree.Context) (*ticketsync.Config, 
 			}
 		}
 	}
-	cfg, err := values.config()
+
+	scope := c.Path.Parent().Parent()
+	cfg, err := values.config(m.allowListOf(scope))
 	if err != nil {
 		return nil, nil, err
 	}
 
-	if cfg.Console == nil {
+	// A tenant's users cannot sign in at a worker.
+	if cfg.Console == nil && (scope.IsRoot() || !isolation.IsWorker(m.Tree, model.Root)) {
 		cfg.Console = m.Console
 	}
 	cfg.Incidents = m.Incidents
@@ -121,6 +146,12 @@ func (m *desks) open(ctx context.Context, c *tree.Context) (*ticketsync.Config, 
 	cfg.Name = c.Path.Base()
 	cfg.Node = m.Name
 	cfg.Holder = m.ID.String() + "/" + cfg.Name // by name, so that a desk that is created again keeps its tickets
+	cfg.Below = scope
+	if scope.IsRoot() {
+		cfg.CustomerOf = m.customerOf
+	} else {
+		cfg.Holder = subjects.TenantHolder + scope.Base() + "/" + cfg.Name
+	}
 	return cfg, author, nil
 }
 

@@ -40,7 +40,7 @@ func (m *desks) run(ctx context.Context) error {
 			}
 		}
 
-		for _, c := range desksIn(m.Tree) {
+		for _, c := range m.all() {
 			if runners[c.ID] == nil {
 				runCtx, cancel := context.WithCancel(ctx)
 				runners[c.ID] = &runner{desks: m, context: c, cancel: cancel, done: make(chan struct{})}

@@ -15,20 +15,17 @@ const (
 	functionTake = "take"
 )
 
-// destination is a setting that decides who can read tickets, or how their text is interpreted.
+// destination is a setting that decides who can read tickets, or how their text is interpreted. A link
+// gives its right only below a tenant.
 func destination(name, description string) model.Setting {
 	return model.Setting{Name: name, Means: model.HoldsAddress, Type: model.TypeString, Right: model.RightAdminister, Description: description}
 }
 
-// address is a setting that decides where the secrets go.
-func address(name, description string) model.Setting {
-	s := destination(name, description)
-	s.Local = true
-	return s
-}
+// addressSettings decide where the secrets go.
+var addressSettings = []string{"preset", "url", "token", "username", "password", "ca"}
 
 func secret(name, description string) model.Setting {
-	s := address(name, description)
+	s := destination(name, description)
 	s.Secret = true
 	return s
 }
@@ -37,7 +34,7 @@ var schema = model.Schema{
 	Kind: kindDesk, Description: "Keeps one ticket for each incident in ServiceNow, Jira Service Management, Zammad or Redmine, and reads its changes back.",
 	Traits: model.Traits{
 		Status: model.ByServiceState, Sends: model.SendsData, Stops: "its tickets are no longer opened or updated",
-		Tenants: model.Refused, Displays: model.ShowsState, Undo: model.Allowed, Watches: true, Alerting: true,
+		Tenants: model.Allowed, Displays: model.ShowsState, Undo: model.Allowed, Watches: true, Alerting: true,
 	},
 	Form: model.Form{
 		{Setting: "preset", Basic: true, Choices: []string{"servicenow", "jira", "zammad", "redmine"}},
@@ -49,6 +46,7 @@ var schema = model.Schema{
 		{Setting: "automatic", Basic: true},
 		{Setting: "severity", Basic: true, Choices: model.SeverityNames()},
 		{Setting: "fields", Syntax: model.SyntaxLines},
+		{Setting: "tenant_fields", Syntax: model.SyntaxLines},
 		{Setting: "resolve_fields", Syntax: model.SyntaxLines},
 		{Setting: "markup", Choices: []string{"textile", "markdown"}},
 		{Setting: "ca", Syntax: model.SyntaxLines},
@@ -59,15 +57,16 @@ var schema = model.Schema{
 		{Setting: "timeout", Min: "100ms", Max: "1h"},
 	},
 	Settings: slices.Concat([]model.Setting{
-		address("preset", "The product: servicenow, jira, zammad or redmine."),
-		address("url", "The desk's address, like https://desk.example.com."),
+		destination("preset", "The product: servicenow, jira, zammad or redmine."),
+		destination("url", "The desk's address, like https://desk.example.com."),
 		secret("token", "An API key or access token. Jira Cloud also needs username."),
-		address("username", "For HTTP basic authentication, with password or token."),
+		destination("username", "For HTTP basic authentication, with password or token."),
 		secret("password", "For HTTP basic authentication."),
-		address("ca", "Certificates to trust instead of the system's, as PEM."),
+		destination("ca", "Certificates to trust instead of the system's, as PEM."),
 		destination("project", "The project's identifier (redmine) or key (jira), the group (zammad), or the assignment group (servicenow)."),
 		destination("type", "The tracker (redmine), issue type (jira), type (zammad) or table (servicenow). Empty is the usual one."),
 		destination("fields", `Further fields of a new ticket, as a JSON object like {"category": "network"}.`),
+		destination("tenant_fields", `For the provider: further fields of a ticket for a tenant's incident, with {tenant}, {label} or {tags.NAME} of the tenant, like {"company": "{tags.company}"}.`),
 		destination("resolve_fields", "Fields that are set when a ticket is resolved, as a JSON object."),
 		destination("markup", "Redmine's text formatting: textile or markdown. Empty is safe in both, but shows two stray lines."),
 		destination("console_url", "The console's address for links in tickets, or none. Empty is this node's."),

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/internal/invalid"
+	"banyan/internal/net/egress"
 	"banyan/internal/net/httpclient"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
@@ -32,10 +33,11 @@ func (s settings) list(name string) []string {
 }
 
 // config validates the settings, and returns the part of a ticketsync.Config that depends only on
-// them. It opens no connection.
-func (s settings) config() (*ticketsync.Config, error) {
+// them. It opens no connection. allowed is as in jsonapi.Client.
+func (s settings) config(allowed func() *egress.List) (*ticketsync.Config, error) {
 	c := &ticketsync.Config{}
-	for _, part := range []func(*ticketsync.Config) error{s.intervals, s.desk, s.selection, s.statuses, s.priorities, s.console} {
+	desk := func(c *ticketsync.Config) error { return s.desk(c, allowed) }
+	for _, part := range []func(*ticketsync.Config) error{s.intervals, desk, s.selection, s.statuses, s.priorities, s.console} {
 		if err := part(c); err != nil {
 			return nil, err
 		}
@@ -63,7 +65,7 @@ func (s settings) intervals(c *ticketsync.Config) error {
 	return nil
 }
 
-func (s settings) desk(c *ticketsync.Config) (err error) {
+func (s settings) desk(c *ticketsync.Config, allowed func() *egress.List) (err error) {
 	name := s.text("preset")
 	p, known := preset.All[name]
 	where := preset.Config{Project: s.text("project"), Type: s.text("type"), Markup: s.text("markup")}
@@ -81,8 +83,15 @@ func (s settings) desk(c *ticketsync.Config) (err error) {
 	if where.API, err = s.client(p); err != nil {
 		return err
 	}
+	where.API.Allowed = allowed
 	if where.Fields, err = s.fields("fields"); err != nil {
 		return err
+	}
+	if c.TenantFields, err = s.fields("tenant_fields"); err != nil {
+		return err
+	}
+	if err := ticketsync.CheckTenantFields(c.TenantFields); err != nil {
+		return invalid.Setting("tenant_fields", "use {tenant}, {label}, {tags.NAME} or {number.NAME}", "%v", err)
 	}
 
 	c.Desk = p.New(where)

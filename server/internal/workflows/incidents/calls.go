@@ -10,6 +10,7 @@ import (
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/workflows/incidents/index"
 	"banyan/server/internal/workflows/incidents/keeper"
@@ -45,7 +46,7 @@ func (s *Service) updateCalls(ctx context.Context, all *index.Snapshot, open kee
 	for _, a := range open {
 		switch {
 		case !a.Active:
-		case a.Definition == waitingPath:
+		case a.IsCall() && len(a.Via) == 0:
 			raised[a.Path] = a
 		case a.IsCall():
 			c.below[a.Path] = append(c.below[a.Path], a)
@@ -72,17 +73,13 @@ func (s *Service) updateCalls(ctx context.Context, all *index.Snapshot, open kee
 // updateCall raises, acknowledges or clears an incident's alert a, which may be nil. It clears the
 // alert only when the incident is resolved, because the alert's receivers are then told "resolved".
 func (s *Service) updateCall(ctx context.Context, in *index.Stored, a *alerts.Alert, call alerts.External) error {
-	receive := func(about model.Path) error {
-		return s.Alerts.ReceiveAs(ctx, builtin.IncidentWaiting, about, []alerts.External{call})
-	}
-
 	switch {
 	case a == nil && call.Active:
-		return receive(in.Context.Path)
+		return s.Alerts.ReceiveAt(ctx, s.definitionFor(in), in.Context.Path, []alerts.External{call})
 	case a == nil:
 		return nil
 	case in.State == timeline.Resolved:
-		return receive(a.Path)
+		return s.receiveAgain(ctx, a, call)
 	case !call.Active && a.AcknowledgedBy == "" && !s.handedBack(in, a):
 		return s.Alerts.ActAsNode(ctx, a, lifecycle.Action{Name: lifecycle.Acknowledge, By: s.responder(in), Comment: "its incident no longer waits here"})
 	case !call.Active:
@@ -90,7 +87,7 @@ func (s *Service) updateCall(ctx context.Context, in *index.Stored, a *alerts.Al
 	case call.Labels[labelCall] != a.Labels[labelCall]:
 		return s.callAgain(ctx, in, a, call)
 	case call.Message != a.Message, call.Severity != a.Severity:
-		return receive(a.Path)
+		return s.receiveAgain(ctx, a, call)
 	case a.AcknowledgedBy != "" && in.Tier() == 0:
 		return s.keeper.Acknowledge(ctx, in, a.AcknowledgedBy)
 	}
@@ -108,7 +105,21 @@ func (s *Service) callAgain(ctx context.Context, in *index.Stored, a *alerts.Ale
 	} else {
 		call.Renewal = waitsAgain
 	}
-	return s.Alerts.ReceiveAs(ctx, builtin.IncidentWaiting, a.Path, []alerts.External{call})
+	return s.receiveAgain(ctx, a, call)
+}
+
+func (s *Service) receiveAgain(ctx context.Context, a *alerts.Alert, call alerts.External) error {
+	return s.Alerts.ReceiveAt(ctx, a.Definition, a.Path, []alerts.External{call})
+}
+
+// definitionFor returns the definition that pages for an incident: its tenant's, so that the tenant's
+// routes take the alert too, or else the node's.
+func (s *Service) definitionFor(in *index.Stored) model.Path {
+	path := isolation.FolderFor(s.Tree, in.Context.Path, waitingPath)
+	if c, exists := s.Tree.Lookup(path); exists && c.SettingNamed(builtin.Setting).Text() == builtin.IncidentWaiting {
+		return path
+	}
+	return waitingPath
 }
 
 // handedBack reports whether a call's alert was unacknowledged after the incident's last change of

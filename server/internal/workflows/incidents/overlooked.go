@@ -51,8 +51,9 @@ func (c *callPass) isOverlooked(ctx context.Context, in *index.Stored, call *ale
 		}
 	}
 
+	definition := c.definitionFor(in)
 	hypothetical := &alerts.Alert{
-		Path: in.Context.Path, Definition: waitingPath, Context: lifecycle.ContextPath(waitingPath, in.Context.Path, ""),
+		Path: in.Context.Path, Definition: definition, Context: lifecycle.ContextPath(definition, in.Context.Path, ""),
 		Severity: call.Severity, Labels: call.Labels, Named: call.Named, Active: true,
 	}
 	return c.notifier.ReachesMore(ctx, hypothetical, paging)

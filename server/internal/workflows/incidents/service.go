@@ -142,7 +142,7 @@ func (s *Service) pass(ctx context.Context, open keeper.Alerts, changes []alerts
 
 	hasPolicies, reconcileErr := s.keeper.Reconcile(ctx, open, closed)
 	all := s.Index.Snapshot()
-	hasPending, sweepErr := s.Outbox.Sweep(ctx, all, s.keeper.Retention())
+	hasPending, sweepErr := s.Outbox.Sweep(ctx, all, s.keeper.Retention(model.Root))
 	callErr := s.updateCalls(ctx, all, open)
 	notifyErr := s.notifyAssignees(ctx, all)
 	return hasPolicies || hasPending || len(s.overlooked) > 0, errors.Join(reconcileErr, sweepErr, callErr, notifyErr)

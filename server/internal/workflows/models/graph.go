@@ -62,7 +62,7 @@ func (g *graph) inputs(n node) []node {
 		}
 		prefix := in.selection.Pattern.Prefix()
 		for _, other := range g.models {
-			if !prefix.Contains(other.path) {
+			if !prefix.Contains(other.path) || !n.model.scope.Contains(other.path) {
 				continue
 			}
 			for j := range other.variables {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"time"
 
 	"banyan/access"
 	"banyan/model"
@@ -194,6 +195,7 @@ func worse(a, b model.Quality) model.Quality {
 // runQuery runs a PromQL input. Its result is uncertain if a node is missing, a selected variable is
 // not good, or the answer lacks series or time, is based on rollups, or mixes units.
 func (r *runner) runQuery(ctx context.Context, in *input) (any, model.Quality, error) {
+	defer func(began time.Time) { r.waited += time.Since(began) }(time.Now()) // queries have their own limits
 	ctx = r.m.Query.ForRule(ctx, r.path)
 	count, notGood, err := r.m.Query.Inputs(r.author.Principal, in.selectors)
 	if err != nil {

@@ -36,7 +36,7 @@ var schema = model.Schema{
 	Kind: kind, Description: "Computes variables from other variables, own or mounted.",
 	Traits: model.Traits{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "its variables are no longer computed",
-		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed, Watches: true,
+		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed, Watches: true,
 	},
 	Form: model.Form{
 		{Setting: "formulas", Basic: true, Syntax: model.SyntaxLines, Example: `power [kW] = sum(values("/devices/*:power"))`},
@@ -81,7 +81,8 @@ type Models struct {
 	changed        bool
 	recordersStale bool // recorders does not reflect the stored models yet
 	recorders      []*recorder
-	compiled       map[string][]variable // by the text of the formulas
+	compiled       map[string][]variable  // by the text of the formulas
+	budgets        map[model.Path]*budget // by tenant; belongs to the goroutine of run
 }
 
 // New makes the module.
@@ -89,7 +90,7 @@ func New(cfg Config) *Models {
 	cfg.Log = cfg.Log.Named("models")
 	return &Models{
 		Config: cfg, wake: make(chan struct{}, 1),
-		stored: map[model.ContextID]tree.Context{}, compiled: map[string][]variable{},
+		stored: map[model.ContextID]tree.Context{}, compiled: map[string][]variable{}, budgets: map[model.Path]*budget{},
 	}
 }
 

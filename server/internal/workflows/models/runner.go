@@ -42,7 +42,9 @@ type runner struct {
 	cancel   context.CancelFunc
 	done     chan struct{}
 
-	recorder *recorder // nil for a model with formulas
+	recorder *recorder     // nil for a model with formulas
+	budget   *budget       // nil outside of tenants
+	waited   time.Duration // for queries, in the evaluation that is running
 	bindings bindings
 	previous []model.Sample // nil until something is published
 	problem  string
@@ -62,6 +64,10 @@ type plan struct {
 func (m *Models) newRunner(c *tree.Context) *runner {
 	r := &runner{m: m, id: c.ID, settings: c.Settings, wake: make(chan struct{}, 1), done: make(chan struct{})}
 	r.spec, r.invalid = m.specOf(c.Path, c.SettingNamed)
+	if !r.scope.IsRoot() {
+		r.budget = cmp.Or(m.budgets[r.scope], &budget{})
+		m.budgets[r.scope] = r.budget
+	}
 	if r.records != nil && r.enabled {
 		r.recorder = newRecorder(r)
 	}
@@ -153,7 +159,13 @@ func (r *runner) evaluate(ctx context.Context) (results []model.Sample, problem 
 		return all(model.Quality{Level: model.Bad, Reason: model.ReasonDisabled}), ""
 	case !r.author.Present(r.m.Tree, r.m.Decider(), r.path, kind):
 		return all(misconfigured), "its author no longer has access; set its formulas again to take it over"
+	case r.budget.isSpent():
+		return all(misconfigured), problemBudget
 	}
+
+	began := time.Now()
+	r.waited = 0
+	defer func() { r.budget.spend(time.Since(began) - r.waited) }()
 
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

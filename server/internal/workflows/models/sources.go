@@ -95,6 +95,9 @@ func (s *sourceSearch) mountOf(c *tree.Context) string {
 	if controller.Own(c) {
 		return ""
 	}
+	if len(c.Route) == 1 {
+		return s.Subjects.PointOf(c.Path).String()
+	}
 	top := c.Path
 	for {
 		above, exists := s.Tree.Lookup(top.Parent())

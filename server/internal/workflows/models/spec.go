@@ -10,6 +10,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/runas"
 	"banyan/server/internal/core/tags"
 	"banyan/server/internal/timeseries/query"
@@ -20,6 +21,7 @@ import (
 // spec holds the parsed settings of a model. It is immutable.
 type spec struct {
 	path      model.Path
+	scope     model.Path // its tenant, or the root
 	enabled   bool
 	interval  time.Duration
 	author    *runas.Author
@@ -48,7 +50,7 @@ func (s *spec) usesQueries() bool {
 
 // specOf parses a model's settings. With an error, it returns a spec without variables.
 func (m *Models) specOf(path model.Path, get func(string) model.Value) (*spec, error) {
-	s := &spec{path: path, enabled: get(settingEnabled).Bool(), interval: get(settingInterval).Duration()}
+	s := &spec{path: path, scope: isolation.ScopeOf(m.Tree, path), enabled: get(settingEnabled).Bool(), interval: get(settingInterval).Duration()}
 	if s.interval < 100*time.Millisecond || s.interval > 24*time.Hour {
 		s.interval = time.Hour
 		return s, &model.Error{Kind: model.KindInvalid, Name: settingInterval, Detail: "the interval is out of range", Remedy: "use 100ms to 24h"}
@@ -146,18 +148,31 @@ func (m *Models) Check(_ context.Context, p *controller.Proposal) error {
 		}
 	}
 	s, err := m.specOf(p.Path, p.After)
+	if err != nil {
+		return err
+	}
+	if tenant, inside := isolation.Above(p.Tree, p.Path); inside {
+		s.scope = tenant.Path // the batch may create it
+		err = m.checkInTenant(p, &tenant, s)
+	}
 	if err != nil || !rewritten {
 		return err
 	}
 
 	var others []tree.Context
-	p.Tree.Walk(model.Root, nil, func(c *tree.Context) bool {
+	p.Tree.Walk(s.scope, nil, func(c *tree.Context) bool {
 		if c.Schema.Kind == kind && controller.Own(c) && c.Path != p.Path {
 			others = append(others, *c)
 		}
 		return true
 	})
-	if len(others) >= maxModels {
+	ofNode := 0
+	for i := range others {
+		if isolation.ScopeOf(p.Tree, others[i].Path).IsRoot() {
+			ofNode++
+		}
+	}
+	if s.scope.IsRoot() && ofNode >= maxModels {
 		return model.Errorf(model.KindExhausted, "a node has at most %d models", maxModels)
 	}
 

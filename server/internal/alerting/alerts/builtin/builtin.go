@@ -34,6 +34,12 @@ const DeviceDown = "device-down"
 // DeviceCutOff is the definition for devices whose parent is down, for those who may not see the parent.
 const DeviceCutOff = "device-cut-off"
 
+// Definitions for a service desk and an incident policy that do not work. A tenant that has those has its own.
+const (
+	DeskFailing   = "desk-failing"
+	PolicyFailing = "incident-policy-failing"
+)
+
 // NodeCloned is the definition for a peer that runs on several machines.
 const NodeCloned = "node-cloned"
 
@@ -219,7 +225,7 @@ var Definitions = map[string]map[string]model.Value{
 		"severity": model.String("critical"), "message": model.String("nobody is on call for {path}: {value}"),
 		"delay": model.Duration(10 * time.Second), "close_after": model.Duration(0),
 	},
-	"desk-failing": {
+	DeskFailing: {
 		"watch": model.String("/desks/*:state"), "when": model.String(`value == "failing" && kind == "desk"`),
 		"severity": model.String("error"), "message": model.String("the desk {path} does not work: {vars.detail}"),
 		"delay": model.Duration(5 * time.Minute), "close_after": model.Duration(0),
@@ -263,7 +269,7 @@ var Definitions = map[string]map[string]model.Value{
 	BlindLimit:      {"log": model.String("alert"), "when": model.String("false"), "close_after": model.Duration(0), "severity": model.String("error")},
 	AuthorLeft:      {"log": model.String("alert"), "when": model.String("false"), "close_after": model.Duration(0)},
 	IncidentWaiting: {"log": model.String("alert"), "when": model.String("false"), "close_after": model.Duration(0)},
-	"incident-policy-failing": {
+	PolicyFailing: {
 		"watch": model.String("/incident-policies/**:problem"), "when": model.String(`kind == "incident-policy" && value != ""`),
 		"severity": model.String("error"), "message": model.String("the policy {path} does not work: {value}"),
 		"delay": model.Duration(time.Minute), "close_after": model.Duration(0),
@@ -307,10 +313,10 @@ func Settings(name string, scope model.Path) []store.Setting {
 	return settings
 }
 
-// ValueIn is Value for the definition of a scope, since a tenant's device-cut-off watches its own devices.
+// ValueIn is Value for the definition of a scope, since a tenant's definitions watch its own folders.
 func ValueIn(scope model.Path, name, setting string) (model.Value, bool) {
 	v, given := Value(name, setting)
-	if name == DeviceCutOff && setting == "watch" && !scope.IsRoot() {
+	if slices.Contains([]string{DeviceCutOff, DeskFailing, PolicyFailing}, name) && setting == "watch" && !scope.IsRoot() {
 		v = model.String(scope.String() + v.Text())
 	}
 	return v, given

@@ -6,6 +6,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/core/isolation"
 )
 
 // Reasons why nobody should be notified of an alert.
@@ -134,7 +135,11 @@ func (a *Alert) isQuietSwitch(cause model.Path) bool {
 
 // IsCall reports whether the alert pages someone for an incident.
 func (a *Alert) IsCall() bool {
-	return a.Definition.Base() == builtin.IncidentWaiting && a.Definition.Parent().Parent() == a.Root
+	if a.Definition.Base() != builtin.IncidentWaiting {
+		return false
+	}
+	scope, _ := a.Root.Below(a.Definition.Parent().Parent())
+	return scope.IsRoot() || scope.Parent() == isolation.Root
 }
 
 // IsBlindLimit reports whether the alert says that limits can no longer be judged.

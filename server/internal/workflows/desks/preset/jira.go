@@ -109,7 +109,7 @@ func (j jira) Create(ctx context.Context, d Draft) (string, error) {
 	if d.Link != "" {
 		text += "\n[Open the incident in Banyan|" + d.Link + "]"
 	}
-	fields := merged(j.Fields, Fields{"project": Fields{"key": j.Project}, "issuetype": issueType.reference(), "description": text})
+	fields := merged(j.fieldsFor(d), Fields{"project": Fields{"key": j.Project}, "issuetype": issueType.reference(), "description": text})
 	if d.Priority != "" {
 		fields["priority"] = Fields{"name": d.Priority}
 	}
@@ -118,7 +118,7 @@ func (j jira) Create(ctx context.Context, d Draft) (string, error) {
 	post := func(more Fields) error {
 		return j.API.Do(ctx, http.MethodPost, jiraAPI+"/issue", Fields{"fields": merged(fields, more)}, &issue)
 	}
-	labels, _ := j.Fields["labels"].([]any)
+	labels, _ := fields["labels"].([]any)
 	err = post(Fields{"summary": jiraSummary(d), "labels": append([]any{d.Reference}, labels...)})
 	if refusal := jsonapi.Failure(err); refusal.Status == http.StatusBadRequest && strings.Contains(refusal.Text, `"labels"`) {
 		err = post(Fields{"summary": subject(d)}) // the screen has no labels

@@ -38,6 +38,7 @@ type Draft struct {
 	Text      string
 	Priority  string // may be empty
 	Link      string // of the incident; Text has it too, but may be shown without links
+	Fields    Fields // in addition to those of the Config
 }
 
 // Stage is the coarse meaning of a status, named as Jira's status categories are.
@@ -91,6 +92,19 @@ type Config struct {
 	API                   *jsonapi.Client
 	Project, Type, Markup string
 	Fields                Fields // further fields of a new ticket
+}
+
+// fieldsFor returns the further fields of a new ticket. Where both have an object, such as Redmine's
+// custom fields, it has the members of both.
+func (c Config) fieldsFor(d Draft) Fields {
+	all := merged(c.Fields, d.Fields)
+	for name, value := range d.Fields {
+		common, hasCommon := c.Fields[name].(Fields)
+		if own, isObject := value.(Fields); isObject && hasCommon {
+			all[name] = merged(common, own)
+		}
+	}
+	return all
 }
 
 // Preset is one product.

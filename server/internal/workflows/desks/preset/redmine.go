@@ -106,7 +106,7 @@ func (r redmine) Find(ctx context.Context, reference string) (string, error) {
 
 func (r redmine) Create(ctx context.Context, d Draft) (id string, err error) {
 	text := strings.TrimSpace(redmineBlock(r.Markup, d.Text) + "\n\n" + d.Link)
-	issue := merged(r.Fields, Fields{"project_id": r.Project, "subject": subject(d), "description": text})
+	issue := merged(r.fieldsFor(d), Fields{"project_id": r.Project, "subject": subject(d), "description": text})
 	if r.Type != "" {
 		if issue["tracker_id"], err = r.idOf(ctx, "/trackers", r.Type); err != nil {
 			return "", err

@@ -122,7 +122,7 @@ func (s serviceNow) Find(ctx context.Context, reference string) (string, error) 
 }
 
 func (s serviceNow) Create(ctx context.Context, d Draft) (string, error) {
-	fields := merged(s.Fields, Fields{
+	fields := merged(s.fieldsFor(d), Fields{
 		"correlation_id": d.Reference, "correlation_display": "Banyan",
 		"short_description": serviceNowSubject(d), "description": neutralize(serviceNowMarkup, d.Text),
 	})

@@ -105,7 +105,7 @@ func zammadNote(text string) Fields {
 }
 
 func (z zammad) Create(ctx context.Context, d Draft) (string, error) {
-	fields := merged(z.Fields, Fields{"title": subject(d), "group": z.Project, "article": zammadNote(d.Text)})
+	fields := merged(z.fieldsFor(d), Fields{"title": subject(d), "group": z.Project, "article": zammadNote(d.Text)})
 	if d.Priority != "" {
 		fields["priority"] = d.Priority
 	}

@@ -106,7 +106,7 @@ func (s *Syncer) claimSelected(ctx context.Context, v *view) {
 		}
 		s.candidates[reference] = c
 		if !c.selected {
-			c.due = time.Now().Add(time.Duration(len(in.GetVia())) * hopDelay)
+			c.due = time.Now().Add(s.claimDelay(in))
 		}
 		if version := v.versionOf(in); version != c.version {
 			c.version = version
@@ -117,6 +117,15 @@ func (s *Syncer) claimSelected(ctx context.Context, v *view) {
 			s.tryClaim(ctx, c, in)
 		}
 	}
+}
+
+// claimDelay is how long an incident is left to nearer desks. A tenant's is nearer than its provider's.
+func (s *Syncer) claimDelay(in *apiv1.Incident) time.Duration {
+	hops := len(in.GetVia())
+	if s.customerOf(in) != nil {
+		hops++
+	}
+	return time.Duration(hops) * hopDelay
 }
 
 func (s *Syncer) tryClaim(ctx context.Context, c *candidate, in *apiv1.Incident) {

@@ -59,6 +59,11 @@ type Config struct {
 
 	Holder, Name, Node string // as in apiv1.IncidentTicket
 
+	Below model.Path // the tenant whose desk it is, or the root
+	// CustomerOf returns the tenant in which an incident lives, or nil. It is nil for a tenant's own desk.
+	CustomerOf   func(incident model.Path) *Customer
+	TenantFields preset.Fields // with placeholders for a Customer
+
 	Selection     Selection
 	Statuses      map[string][]string // by state; open and resolved have at least one
 	Cancelled     []string            // statuses and resolutions that end a ticket without a repair

@@ -50,6 +50,9 @@ func (s *Syncer) exchange(ctx context.Context, t *tracked, in *apiv1.Incident) {
 		shown.Problem = ""
 	case harmless, !general && t.failures >= quietFailures:
 		shown.Problem = oneLine(err.Error(), ticket.MaxField)
+		if s.customerOf(in) != nil && !errors.Is(err, errGone) { // it can quote the desk's answer
+			shown.Problem = problemOfProvider
+		}
 	}
 	if harmless {
 		err = nil
@@ -170,6 +173,9 @@ func (x *exchange) create(ctx context.Context) (id string, err error) {
 	t.Moving = true
 
 	draft := preset.Draft{Reference: t.referenceAt(t.Generation), Title: t.Title, Priority: t.Priority}
+	if draft.Fields, err = x.customerOf(x.in).fill(x.TenantFields); err != nil {
+		return "", fmt.Errorf("tenant_fields: %w", err)
+	}
 	if x.Console != nil && x.Console() != "" {
 		draft.Link = x.Console() + "/#/incident?id=" + url.QueryEscape(x.in.GetId())
 	}

@@ -46,8 +46,12 @@ func (x *exchange) detectRestore() {
 }
 
 // receiveComments reports the new comments of the desk's users. The key of a comment is the same for
-// every holder.
+// every holder. The comments of a provider's desk are never stored where a tenant could get them.
 func (x *exchange) receiveComments(ctx context.Context) error {
+	if x.customerOf(x.in) != nil {
+		return nil
+	}
+
 	for _, c := range x.remote.Comments {
 		key := digest(8, x.t.ID, c.ID, strconv.FormatInt(c.Time.Unix(), 10))
 		if slices.Contains(x.t.Received, key) {

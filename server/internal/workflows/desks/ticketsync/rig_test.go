@@ -71,7 +71,7 @@ type incidents map[string]*incident
 
 func (incidents) Changed() <-chan struct{} { return nil }
 
-func (f incidents) Visible(access.Principal) (all []*apiv1.Incident) {
+func (f incidents) Visible(access.Principal, model.Path) (all []*apiv1.Incident) {
 	for _, in := range f {
 		all = append(all, proto.CloneOf(in.shown().Incident))
 	}

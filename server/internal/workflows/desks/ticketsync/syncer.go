@@ -61,7 +61,7 @@ type view struct{ byReference, byID map[string]*apiv1.Incident }
 
 func (s *Syncer) view() *view {
 	v := &view{byReference: map[string]*apiv1.Incident{}, byID: map[string]*apiv1.Incident{}}
-	for _, in := range s.Incidents.Visible(s.Author) {
+	for _, in := range s.Incidents.Visible(s.Author, s.Below) {
 		v.byReference[referenceOf(in)] = in
 		v.byID[in.GetId()] = in
 	}

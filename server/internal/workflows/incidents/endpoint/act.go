@@ -19,6 +19,7 @@ import (
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/workflows/incidents/index"
 	"banyan/server/internal/workflows/incidents/keeper"
@@ -96,10 +97,17 @@ func (s sender) act(ctx context.Context, in *index.Stored, e timeline.Entry) (*a
 
 	result, warnings, err := s.sendAll(ctx, in, s.stamped(in, e))
 	toColleague := e.Notify && !strings.Contains(e.Value, "@") && e.Value != s.who.Chain.Person.Name
-	if toColleague && !s.Reaches(e.Value) {
+	if toColleague && s.mayAskAbout(in, e.Value) && !s.Reaches(e.Value) {
 		warnings = append(warnings, e.Value+" gets no message, because this node has no such user with a usable address")
 	}
 	return &apiv1.ActOnIncidentResponse{Pending: result.pending, Warnings: warnings}, err
+}
+
+// mayAskAbout reports whether the user may learn that a user exists. A tenant knows only its own.
+func (s sender) mayAskAbout(in *index.Stored, user string) bool {
+	tenant, found := isolation.Owning(s.Tree, in.Context.Path)
+	path, _ := controller.UsersPath.Child(user) // the root if it is no name
+	return !found || strings.HasPrefix(user, tenant.Path.Base()+".") || s.may(access.Entity{Path: path, Kind: controller.KindUser}, model.RightView)
 }
 
 // complete resolves the names in an entry's value, and refuses an entry that would be refused on

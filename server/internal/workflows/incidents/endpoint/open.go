@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"banyan/access"
 	"banyan/internal/invalid"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -13,6 +14,7 @@ import (
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/workflows/incidents/index"
 	"banyan/server/internal/workflows/incidents/keeper"
@@ -40,8 +42,10 @@ func (s *Server) OpenIncident(ctx context.Context, q *apiv1.OpenIncidentRequest)
 
 	v := s.viewOf(auth.CallerOf(ctx).Principal)
 	id, err := v.openAt(ctx, root, q, named)
-	if site := commonRoot(named); model.KindOf(err) == model.KindDenied && q.GetAt() == "" && !site.IsRoot() {
-		id, err = v.openAt(ctx, site, q, named)
+	for _, place := range []model.Path{commonRoot(named), v.onlyTenant(named)} {
+		if model.KindOf(err) == model.KindDenied && q.GetAt() == "" && !place.IsRoot() {
+			id, err = v.openAt(ctx, place, q, named)
+		}
 	}
 	if err != nil {
 		return nil, err
@@ -64,11 +68,33 @@ func commonRoot(list []*alerts.Alert) model.Path {
 	return list[0].Root
 }
 
-func (v *view) openAt(ctx context.Context, root model.Path, q *apiv1.OpenIncidentRequest, named []*alerts.Alert) (string, error) {
+// onlyTenant returns the home of the one tenant in which the user may open an incident with these
+// alerts. It returns the root if there is none, or more than one.
+func (v *view) onlyTenant(named []*alerts.Alert) (home model.Path) {
+	for _, folder := range v.all.Folders {
+		tenant, found := isolation.Owning(v.Tree, folder)
+		outside := func(a *alerts.Alert) bool { return !folder.Parent().Contains(a.Context) }
+		fits := found && folder.Parent() == isolation.HomeOf(&tenant) && !slices.ContainsFunc(named, outside)
+		if !fits || !v.may(access.Entity{Path: folder, Kind: access.KindIncidents}, model.RightOperate) {
+			continue
+		}
+		if !home.IsRoot() {
+			return model.Root
+		}
+		home = folder.Parent()
+	}
+	return home
+}
+
+func (v *view) openAt(ctx context.Context, asked model.Path, q *apiv1.OpenIncidentRequest, named []*alerts.Alert) (string, error) {
+	root := asked
+	if tenant, found := isolation.At(v.Tree, root); found && tenant.Path == root {
+		root = isolation.HomeOf(&tenant)
+	}
 	folder, exists := keeper.FolderBelow(v.Tree, root)
 	if !exists || !controller.Sees(v.authorizer, v.who, &folder) {
 		return "", &model.Error{
-			Kind: model.KindDenied, Detail: "you cannot open an incident at " + root.String(),
+			Kind: model.KindDenied, Detail: "you cannot open an incident at " + asked.String(),
 			Remedy: "a node must be there, and you need operate on its /incidents/**, or operate+related on the first alert's device",
 		}
 	}

@@ -4,10 +4,13 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"slices"
 	"strings"
 
 	"banyan/access"
+	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/workflows/incidents/index"
 	"banyan/server/internal/workflows/incidents/ticket"
@@ -17,15 +20,28 @@ import (
 // Changed returns a channel that is closed at the next change of any incident.
 func (s *Server) Changed() <-chan struct{} { return s.Index.Changed() }
 
-// Visible returns all incidents that a principal may see.
-func (s *Server) Visible(who access.Principal) (found []*apiv1.Incident) {
+// Visible returns all incidents below a path that a principal may see.
+func (s *Server) Visible(who access.Principal, below model.Path) (found []*apiv1.Incident) {
 	v := s.viewOf(who)
-	for id := range v.all.ByID {
+	for id, routes := range v.all.ByID {
+		if !slices.ContainsFunc(routes, func(in *index.Stored) bool { return below.Contains(in.Context.Path) }) {
+			continue
+		}
 		if in := v.incident(id); in != nil {
-			found = append(found, v.summary(in))
+			found = append(found, v.withOrigin(v.summary(in), in))
 		}
 	}
 	return found
+}
+
+// withOrigin puts a tenant's name in the place of the node's ID, from which a desk derives the
+// reference of a ticket. The ticket is then still found after the tenant has moved.
+func (v *view) withOrigin(m *apiv1.Incident, in *index.Stored) *apiv1.Incident {
+	tenant, found := isolation.Owning(v.Tree, in.Context.Path)
+	if scope := in.Context.Path.Parent().Parent(); found && (scope == tenant.Path || scope == isolation.HomeOf(&tenant)) {
+		m.NodeId = tenant.Path.String()
+	}
+	return m
 }
 
 // Detail returns an incident with all entries that have arrived.
@@ -37,6 +53,7 @@ func (s *Server) Detail(who access.Principal, id string) (*apiv1.GetIncidentResp
 	}
 
 	answer, lines := v.detail(in)
+	answer.Incident = v.withOrigin(answer.GetIncident(), in)
 	answer.Timeline = inOrder(lines)
 	return answer, nil
 }

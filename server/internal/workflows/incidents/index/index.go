@@ -12,6 +12,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/subjects"
+	"banyan/server/internal/workflows/incidents/policy"
 	"banyan/server/internal/workflows/incidents/timeline"
 	"banyan/tree"
 )
@@ -28,6 +29,7 @@ type Index struct {
 	cursor              tree.Cursor
 	stalenessGeneration uint64
 	folders             map[model.Path]bool
+	policies            map[model.Path]bool // own ones
 	stored              map[model.Path]*Stored
 	entries             map[model.Path]map[string]*timeline.Entry // by the path of their incident, which may come later
 	snapshot            *Snapshot
@@ -42,6 +44,7 @@ func New(env controller.Env) *Index {
 
 func (x *Index) reset() {
 	x.folders = map[model.Path]bool{}
+	x.policies = map[model.Path]bool{}
 	x.stored = map[model.Path]*Stored{}
 	x.entries = map[model.Path]map[string]*timeline.Entry{}
 	x.snapshot = newSnapshot(nil, nil)
@@ -50,8 +53,10 @@ func (x *Index) reset() {
 // Changed is closed when a later Snapshot finds that an incident, or its reachability, has changed.
 func (x *Index) Changed() <-chan struct{} { return x.changed.Next() }
 
+func isOwnPolicy(c *tree.Context) bool { return c.Schema.Kind == policy.Kind && controller.Own(c) }
+
 func isIndexed(c *tree.Context) bool {
-	return access.OfIncident(c.Schema.Kind) || c.Schema.Kind == access.KindIncidents
+	return access.OfIncident(c.Schema.Kind) || c.Schema.Kind == access.KindIncidents || isOwnPolicy(c)
 }
 
 // Snapshot returns the incidents as the tree has them now.
@@ -72,6 +77,7 @@ func (x *Index) Snapshot() *Snapshot {
 	}
 	if len(touched) > 0 {
 		x.snapshot = newSnapshot(slices.Collect(maps.Values(x.stored)), slices.Collect(maps.Keys(x.folders)))
+		x.snapshot.Policies = slices.SortedFunc(maps.Keys(x.policies), model.Path.Compare)
 	}
 
 	overlays := x.env.Tree.OverlayGeneration()
@@ -87,7 +93,7 @@ func (x *Index) readEntries(delta *tree.Delta) map[model.Path]bool {
 	touched := map[model.Path]bool{}
 	for i := range delta.Tombstones {
 		switch path := delta.Tombstones[i].Path; {
-		case x.stored[path] != nil, x.folders[path]:
+		case x.stored[path] != nil, x.folders[path], x.policies[path]:
 			touched[path] = true
 		case x.entries[path.Parent()] != nil:
 			delete(x.entries[path.Parent()], path.Base())
@@ -127,11 +133,15 @@ func read(c *tree.Context, setting string, into any) bool {
 func (x *Index) reload(path model.Path) {
 	delete(x.stored, path)
 	delete(x.folders, path)
+	delete(x.policies, path)
 	if len(x.entries[path]) == 0 {
 		delete(x.entries, path)
 	}
 
 	c, exists := x.env.Tree.Lookup(path)
+	if exists && isOwnPolicy(&c) {
+		x.policies[path] = true
+	}
 	subject := x.env.Subjects.Of(path)
 	if !exists || subject == nil {
 		return

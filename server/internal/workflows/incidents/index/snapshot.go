@@ -15,8 +15,10 @@ type Snapshot struct {
 	ByID map[string][]*Stored
 	// Own are the incidents that live at this node, oldest first.
 	Own []*Stored
-	// Folders are the contexts that hold the incidents of a node.
+	// Folders are the contexts that hold the incidents of a node or a tenant.
 	Folders []model.Path
+	// Policies are those of this node and of its tenants, in the order of their paths.
+	Policies []model.Path
 
 	including map[string][]*Stored
 	byAlert   func() map[string][]*Stored

@@ -55,7 +55,7 @@ func (k *Keeper) add(ctx context.Context, by access.Principal, path model.Path, 
 func (k *Keeper) checkAndAdd(by access.Principal, d *draft, e timeline.Entry) (err error) {
 	switch e.Kind {
 	case timeline.KindProcedure:
-		return k.attach(by, d, e)
+		return k.attach(by, d, d.scope(), e)
 	case timeline.KindState:
 		err = k.checkHiddenAlerts(by, d, &e)
 	case timeline.KindAlert:

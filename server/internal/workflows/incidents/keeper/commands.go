@@ -24,27 +24,28 @@ import (
 
 const commandTimeout = 30 * time.Second
 
-// stepsOf reads a procedure of this node, by its name or path.
-func (k *Keeper) stepsOf(by access.Principal, name string) (base string, steps []policy.Step, err error) {
-	base = strings.TrimPrefix(name, policy.Procedures.String()+"/")
-	path, _ := policy.Procedures.Child(base)
+// stepsOf reads a procedure of this node, or of the tenant at scope, by its name or path.
+func (k *Keeper) stepsOf(by access.Principal, scope model.Path, name string) (base string, steps []policy.Step, err error) {
+	folder, _ := scope.Join(policy.Procedures) // three segments always fit
+	base = strings.TrimPrefix(strings.TrimPrefix(name, folder.String()+"/"), policy.Procedures.String()+"/")
+	path, _ := folder.Child(base)
 	c, exists := k.Tree.Lookup(path)
 	if !exists || c.Schema.Kind != policy.KindProcedure || !controller.Sees(k.Router.Decider(), by, &c) {
-		return "", nil, invalid.Input("it must be in /procedures of the incident's node", "%s has no procedure %.100q", k.Name, secrettext.Masked(name))
+		return "", nil, invalid.Input("it must be in "+folder.String()+" of the incident's node", "%s has no procedure %.100q", k.Name, secrettext.Masked(name))
 	}
 	steps, err = policy.ParseSteps(c.SettingNamed(policy.SettingSteps).Text())
 	return base, steps, err
 }
 
 // attachFirst attaches a procedure to a new incident.
-func (k *Keeper) attachFirst(by access.Principal, d *draft, name string) error {
-	return k.attach(by, d, timeline.Entry{ID: timeline.NodeID(name), Kind: timeline.KindProcedure, Value: name, By: d.OpenedBy, Written: k.now(), Seen: d.Updated})
+func (k *Keeper) attachFirst(by access.Principal, d *draft, scope model.Path, name string) error {
+	return k.attach(by, d, scope, timeline.Entry{ID: timeline.NodeID(name), Kind: timeline.KindProcedure, Value: name, By: d.OpenedBy, Written: k.now(), Seen: d.Updated})
 }
 
 // attach copies the steps of the procedure that an entry names. Each command is an entry of its own,
 // so that a reader who may not see its target still has the whole checklist.
-func (k *Keeper) attach(by access.Principal, d *draft, e timeline.Entry) error {
-	name, steps, err := k.stepsOf(by, e.Value)
+func (k *Keeper) attach(by access.Principal, d *draft, scope model.Path, e timeline.Entry) error {
+	name, steps, err := k.stepsOf(by, scope, e.Value)
 	if err != nil {
 		return err
 	}

@@ -70,7 +70,8 @@ func (k *Keeper) change(ctx context.Context, path model.Path, add func(*draft) e
 	k.mu.Lock()
 	defer k.mu.Unlock()
 
-	s := k.Index.Snapshot().Nearest(path.Base())
+	all := k.Index.Snapshot()
+	s := all.Nearest(path.Base())
 	if s == nil || s.Context.Path != path {
 		return access.NotFound("call", model.Address{Path: path})
 	}
@@ -78,6 +79,13 @@ func (k *Keeper) change(ctx context.Context, path model.Path, add func(*draft) e
 	d.edit()
 	if err := add(d); err != nil {
 		return err
+	}
+
+	// A tenant that is at its quota can still acknowledge and resolve.
+	if mustFit := len(d.Added) > 0 && !timeline.Before(s.State, d.State); mustFit && !d.scope().IsRoot() {
+		if err := k.checkEntries(d.scope(), loadsOf(draftsOf(all))[d.scope()]); err != nil {
+			return err
+		}
 	}
 	return k.commit(ctx, d)
 }
@@ -89,15 +97,20 @@ func (k *Keeper) commit(ctx context.Context, drafts ...*draft) error {
 
 	for len(drafts) > 0 {
 		var changes []store.Change
+		var conditions []store.Condition
 		for ; len(drafts) > 0 && len(changes) < commitChanges; drafts = drafts[1:] {
 			changes = append(changes, k.changesOf(drafts[0])...)
+			if d := drafts[0]; d.stored == nil && !d.scope().IsRoot() { // it must not outlive a tenant that is being removed
+				folder, _ := k.Tree.Lookup(d.path.Parent())
+				conditions = append(conditions, store.Condition{Target: store.ByID(folder.ID)})
+			}
 		}
 		if len(changes) == 0 {
 			break
 		}
 
 		schemas := []store.Change{store.PutSchema{Schema: k.Kinds[access.KindIncident].Schema}, store.PutSchema{Schema: k.Kinds[access.KindIncidentEntry].Schema}}
-		if _, err := k.Commits.Do(ctx, store.Commit{Changes: slices.Concat(schemas, changes)}); err != nil {
+		if _, err := k.Commits.Do(ctx, store.Commit{Changes: slices.Concat(schemas, changes), Conditions: conditions}); err != nil {
 			return err
 		}
 	}
@@ -110,6 +123,7 @@ func (k *Keeper) changesOf(d *draft) (changes []store.Change) {
 	if len(d.Added) == 0 {
 		return nil
 	}
+	d.About.InTenant = !d.scope().IsRoot()
 	create := func(path model.Path, kind string, settings []store.Setting) {
 		changes = append(changes, store.Create{ID: k.Commits.NewID(), Path: path, Schema: k.Kinds[kind].Schema.Hash, Settings: settings})
 	}
@@ -136,7 +150,7 @@ func settingsOf(record any, about subjects.About) []store.Setting {
 	return []store.Setting{{Name: index.SettingRecord, Value: encoded(record)}, {Name: subjects.SettingAbout, Value: encoded(about)}}
 }
 
-// FolderBelow returns the context that holds the incidents of the node whose tree is at root.
+// FolderBelow returns the context that holds the incidents of the node or the tenant at root.
 func FolderBelow(t controller.View, root model.Path) (tree.Context, bool) {
 	for _, place := range folderPaths {
 		path, _ := root.Join(place)
@@ -171,33 +185,33 @@ func (k *Keeper) CreateFolder(ctx context.Context) error {
 	return nil
 }
 
-// Retention is how long this node keeps a resolved incident after its last entry.
-func (k *Keeper) Retention() time.Duration {
-	if folder, exists := FolderBelow(k.Tree, model.Root); exists {
+// Retention is how long the node, or the tenant at scope, keeps a resolved incident after its last entry.
+func (k *Keeper) Retention(scope model.Path) time.Duration {
+	if folder, exists := FolderBelow(k.Tree, scope); exists {
 		return folder.SettingNamed(settingRetention).Duration()
 	}
 	return defaultRetention
 }
 
-// checkCapacity refuses a further incident.
-func (k *Keeper) checkCapacity(all []*draft, maxUnresolved int) error {
-	unresolved, entries := 0, 0
-	for _, d := range all {
-		entries += len(d.Entries)
-		if d.State != timeline.Resolved {
-			unresolved++
-		}
+// checkCapacity refuses a further incident in a scope.
+func (k *Keeper) checkCapacity(scope model.Path, l load, byUser bool) error {
+	maxUnresolved, whose := MaxUnresolved, "node"
+	if !scope.IsRoot() {
+		maxUnresolved, whose = maxUnresolvedInTenant, "tenant"
+	}
+	if byUser {
+		maxUnresolved *= 2
 	}
 
 	switch {
 	case !k.Releases.CanStore(access.KindIncident, index.SettingRecord):
 		return &model.Error{Kind: model.KindConflict, Detail: "incidents are newer than the cluster version", Remedy: "upgrade and start all members"}
-	case unresolved >= maxUnresolved:
-		return model.Errorf(model.KindExhausted, "%d incidents of this node are unresolved, which is the limit; resolve some", maxUnresolved)
-	case entries >= MaxStored:
-		return model.Errorf(model.KindExhausted, "this node's incidents have %d entries, which is the limit; shorten /incidents:retention", MaxStored)
+	case l.unresolved >= maxUnresolved:
+		return model.Errorf(model.KindExhausted, "%d incidents of this %s are unresolved, which is the limit; resolve some", maxUnresolved, whose)
+	case l.entries >= MaxStored:
+		return model.Errorf(model.KindExhausted, "this %s's incidents have %d entries, which is the limit; shorten /incidents:retention", whose, MaxStored)
 	}
-	return nil
+	return k.checkEntries(scope, l)
 }
 
 func draftsOf(s *index.Snapshot) []*draft {

@@ -9,6 +9,7 @@ import (
 	"banyan/internal/invalid"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/runas"
 	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/workflows/incidents/index"
@@ -38,7 +39,7 @@ func optional(name, description string) model.Field {
 }
 
 var folderSchema = model.Schema{
-	Kind: access.KindIncidents, Description: "The incidents that live at this node.",
+	Kind: access.KindIncidents, Description: "The incidents that live at this node, or in this tenant.",
 	Traits:   model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed},
 	Settings: []model.Setting{model.Option(settingRetention, model.Retention, model.Duration(defaultRetention), "How long a resolved incident is kept after its last entry; at least 1h.")},
 	Functions: []model.Function{{
@@ -130,8 +131,11 @@ type records struct {
 	keeper *Keeper
 }
 
-// Check refuses every change: a timeline only grows.
-func (records) Check(context.Context, *controller.Proposal) error {
+// Check refuses every change but the removal of their tenant: a timeline only grows.
+func (records) Check(_ context.Context, p *controller.Proposal) error {
+	if p.Op == controller.OpRemove && p.Along {
+		return nil
+	}
 	return &model.Error{Kind: model.KindUnsupported, Detail: "an incident is written by the node", Remedy: "use banyan incidents"}
 }
 
@@ -156,8 +160,8 @@ func (policies) Check(_ context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
 		return nil
 	}
-	if p.Path.Parent() != policy.Root {
-		return controller.Misplaced("policy for incidents", policy.Root)
+	if err := isolation.AdmitInFolder(p, policy.Root, maxPoliciesInTenant); err != nil {
+		return err
 	}
 	if err := runas.RefuseGiven(p); err != nil {
 		return err
@@ -180,8 +184,8 @@ func (procedures) Check(_ context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
 		return nil
 	}
-	if p.Path.Parent() != policy.Procedures {
-		return controller.Misplaced(policy.KindProcedure, policy.Procedures)
+	if folder := isolation.FolderFor(p.Tree, p.Path, policy.Procedures); p.Path.Parent() != folder {
+		return controller.Misplaced(policy.KindProcedure, folder)
 	}
 	_, err := policy.ParseSteps(p.After(policy.SettingSteps).Text())
 	return err

@@ -23,6 +23,9 @@ const idLength = 10
 
 // pathFor returns the path of a new incident. Equal parts give the same one.
 func (k *Keeper) pathFor(folder model.Path, parts ...any) model.Path {
+	if scope := folder.Parent(); !scope.IsRoot() { // IDs are unique across folders
+		parts = append(parts, scope)
+	}
 	sum := sha256.Sum256(fmt.Appendln(nil, k.ID, parts))
 	path, _ := folder.Child(strings.ToLower(base32.StdEncoding.EncodeToString(sum[:]))[:idLength])
 	return path
@@ -59,12 +62,12 @@ func (k *Keeper) open(ctx context.Context, by access.Principal, folder model.Pat
 	if d.Incident, err = timeline.Begin(opened, severity, members, k.now()); err != nil {
 		return "", err
 	}
-	if err := cmp.Or(k.checkOperable(by, d), k.checkCapacity(draftsOf(k.Index.Snapshot()), 2*MaxUnresolved)); err != nil {
+	if err := cmp.Or(k.checkOperable(by, d), k.checkCapacity(d.scope(), loadsOf(draftsOf(k.Index.Snapshot()))[d.scope()], true)); err != nil {
 		return "", err
 	}
 
 	if name := given.Text("procedure", ""); name != "" {
-		if err := k.attachFirst(by, d, name); err != nil {
+		if err := k.attachFirst(by, d, d.scope(), name); err != nil {
 			return "", err
 		}
 	}

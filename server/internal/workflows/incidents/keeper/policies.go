@@ -11,7 +11,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/builtin"
-	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/runas"
 	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/core/tags"
@@ -32,6 +32,7 @@ const (
 type activePolicy struct {
 	*policy.Policy // nil if it is disabled or cannot work
 	context        tree.Context
+	scope          model.Path // its tenant, or the root
 	author         access.Principal
 	tags           *tags.Reader
 	owner          string
@@ -44,19 +45,21 @@ type pass struct {
 	snapshot *index.Snapshot
 	all      []*draft
 	alerts   Alerts
-	policies []*activePolicy // by name, which is their precedence
+	policies []*activePolicy // by name, which is their precedence within a scope
+	byScope  map[model.Path][]*activePolicy
+	loads    map[model.Path]load
 }
 
 func (k *Keeper) newPass(snapshot *index.Snapshot, all []*draft, open Alerts) *pass {
-	p := &pass{Keeper: k, snapshot: snapshot, all: all, alerts: open}
-	for _, c := range controller.DirectlyBelow(k.Tree, policy.Root) {
-		if c.Schema.Kind == policy.Kind {
-			r := &activePolicy{context: c}
+	p := &pass{Keeper: k, snapshot: snapshot, all: all, alerts: open, byScope: map[model.Path][]*activePolicy{}, loads: loadsOf(all)}
+	for _, path := range snapshot.Policies {
+		if c, exists := k.Tree.Lookup(path); exists && c.Schema.Kind == policy.Kind {
+			r := &activePolicy{context: c, scope: path.Parent().Parent()}
 			r.problem = k.prepare(r)
 			p.policies = append(p.policies, r)
+			p.byScope[r.scope] = append(p.byScope[r.scope], r)
 		}
 	}
-	slices.SortFunc(p.policies, func(a, b *activePolicy) int { return a.context.Path.Compare(b.context.Path) })
 	return p
 }
 
@@ -79,7 +82,7 @@ func (k *Keeper) prepare(r *activePolicy) error {
 	if r.owner, err = OwnerNamed(&k.Env, k.Router, r.author, r.Owner); err != nil || r.Procedure == "" {
 		return err
 	}
-	_, _, err = k.stepsOf(r.author, r.Procedure)
+	_, _, err = k.stepsOf(r.author, r.scope, r.Procedure)
 	return err
 }
 
@@ -114,7 +117,7 @@ func (p *pass) hasIncident(a *alerts.Alert) bool {
 	})
 }
 
-// assignAlerts gives each alert to the first policy that matches it.
+// assignAlerts gives each alert to the first policy that matches it. A tenant's come before the node's.
 func (p *pass) assignAlerts() {
 	if len(p.policies) == 0 {
 		return
@@ -127,14 +130,16 @@ func (p *pass) assignAlerts() {
 			asOriginal = new(*a)
 			asOriginal.Definition = original
 		}
-		for _, r := range p.policies {
+		policies := p.byScope[model.Root]
+		if tenant, inside := isolation.PlaceOf(a.Context); inside {
+			policies = slices.Concat(p.byScope[tenant], policies)
+		}
+		for _, r := range policies {
 			matches := r.Policy != nil && (r.Matches(a, r.tags.At) || asOriginal != a && r.Matches(asOriginal, r.tags.At))
 			if !matches || !alerts.Visible(authorizer, r.author, a) {
 				continue
 			}
-			err := p.addOrOpen(r, p.factsOf(r, a))
-			r.problem = cmp.Or(err, r.problem)
-			if model.KindOf(err) != model.KindDenied { // otherwise the next policy's author may have the right
+			if p.assign(r, a) {
 				count++
 				break
 			}
@@ -143,6 +148,19 @@ func (p *pass) assignAlerts() {
 			return
 		}
 	}
+}
+
+// assign gives an alert to a policy. It reports false if the next policy should try.
+func (p *pass) assign(r *activePolicy, a *alerts.Alert) bool {
+	facts, scope := p.factsOf(r, a), p.scopeFor(r, a)
+	err := p.addOrOpen(r, scope, facts)
+	if err != nil && scope != r.scope { // a tenant that is full must not keep the provider from its incident
+		err = p.addOrOpen(r, r.scope, facts)
+	}
+	r.problem = cmp.Or(err, r.problem)
+
+	// The next policy's author may have the right, and the node may have the capacity that a tenant lacks.
+	return err == nil || r.scope.IsRoot() && model.KindOf(err) != model.KindDenied
 }
 
 func (p *pass) factsOf(r *activePolicy, a *alerts.Alert) *policy.Facts {
@@ -167,29 +185,39 @@ func (p *pass) factsOf(r *activePolicy, a *alerts.Alert) *policy.Facts {
 	return f
 }
 
-// addOrOpen adds an alert to the incident that fits best, or opens one.
-func (p *pass) addOrOpen(r *activePolicy, f *policy.Facts) error {
+// addOrOpen adds an alert to the incident that fits best in a scope, or opens one there.
+func (p *pass) addOrOpen(r *activePolicy, scope model.Path, f *policy.Facts) error {
+	if err := p.checkRoom(scope); err != nil {
+		return err
+	}
+
 	var chosen *draft
 	now := p.now()
 	group := r.Group(f)
 	best := policy.Unrelated
 	for _, d := range slices.Backward(p.all) {
+		if d.scope() != scope {
+			continue
+		}
 		if fit := r.Fit(d.Incident, f, group, now); fit > best && p.checkOperable(r.author, d) == nil {
 			chosen, best = d, fit
 		}
 	}
 
 	if chosen == nil {
-		return p.begin(r, f, group)
+		return p.begin(r, scope, f, group)
 	}
+	p.loads[scope] = load{p.loads[scope].unresolved, p.loads[scope].entries + 1}
 	return chosen.edit().Write(timeline.Entry{ID: timeline.NodeID(f.ID), Kind: timeline.KindAlert, Alert: f.Alert, By: r.name()}, now)
 }
 
 func (r *activePolicy) name() string { return "policy " + r.Path.Base() }
 
-func (p *pass) begin(r *activePolicy, f *policy.Facts, group string) (err error) {
-	folder, exists := FolderBelow(p.Tree, model.Root)
-	if !exists {
+func (p *pass) begin(r *activePolicy, scope model.Path, f *policy.Facts, group string) (err error) {
+	folder, exists := FolderBelow(p.Tree, scope)
+	if !exists && !scope.IsRoot() {
+		return errors.New("the tenant has no context for incidents; free its path incidents")
+	} else if !exists {
 		return errors.New("the node has no context for incidents; free the path /incidents, and restart it")
 	}
 
@@ -197,7 +225,7 @@ func (p *pass) begin(r *activePolicy, f *policy.Facts, group string) (err error)
 	if d.Incident, err = timeline.Begin(timeline.Entry{Value: r.Title(f), By: r.name()}, f.Severity, []*timeline.Alert{f.Alert}, p.now()); err != nil {
 		return err
 	}
-	if err := cmp.Or(p.checkOperable(r.author, d), p.checkCapacity(p.all, MaxUnresolved)); err != nil {
+	if err := cmp.Or(p.checkOperable(r.author, d), p.checkCapacity(scope, p.loads[scope], false)); err != nil {
 		return err
 	}
 	d.Policy, d.Group = r.Path, group
@@ -208,9 +236,13 @@ func (p *pass) begin(r *activePolicy, f *policy.Facts, group string) (err error)
 		err = d.Write(timeline.Entry{ID: timeline.NodeID(timeline.KindOwner), Kind: timeline.KindOwner, Value: r.owner, By: r.name()}, p.now())
 	}
 	if r.Procedure != "" {
-		err = cmp.Or(err, p.attachFirst(r.author, d, r.Procedure))
+		err = cmp.Or(err, p.attachFirst(r.author, d, r.scope, r.Procedure))
 	}
-	return err
+
+	// The incident exists even without its owner or its procedure.
+	r.problem = cmp.Or(err, r.problem)
+	p.loads[scope] = p.loads[scope].plus(d)
+	return nil
 }
 
 func (p *pass) resolveRecovered() {

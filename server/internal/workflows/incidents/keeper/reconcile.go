@@ -30,13 +30,15 @@ func (k *Keeper) Reconcile(ctx context.Context, open, closed Alerts) (busy bool,
 
 	snapshot, now := k.Index.Snapshot(), k.now()
 	all := draftsOf(snapshot)
+	pass := k.newPass(snapshot, all, open)
 	for _, d := range all {
+		onlyEnds := pass.checkRoom(d.scope()) != nil
 		for _, m := range d.Members {
-			k.recordAlertChanges(d, m, cmp.Or(open[m.ID], closed[m.ID]), now)
+			k.recordAlertChanges(d, m, cmp.Or(open[m.ID], closed[m.ID]), now, onlyEnds)
 		}
 	}
 
-	pass := k.newPass(snapshot, all, open)
+	pass.loads = loadsOf(all)
 	pass.assignAlerts()
 	pass.addRecurrences()
 	pass.resolveRecovered()
@@ -47,9 +49,9 @@ func (k *Keeper) Reconcile(ctx context.Context, open, closed Alerts) (busy bool,
 
 // recordAlertChanges copies the transitions of a member's alert into the incident. a is nil if the
 // alert is no longer open.
-func (k *Keeper) recordAlertChanges(d *draft, m *timeline.Member, a *alerts.Alert, now model.Time) {
+func (k *Keeper) recordAlertChanges(d *draft, m *timeline.Member, a *alerts.Alert, now model.Time, onlyEnds bool) {
 	record := func(e timeline.Entry) {
-		if d.Entry(e.ID) != nil {
+		if d.Entry(e.ID) != nil || onlyEnds && e.ID != timeline.EndID(m.ID) {
 			return
 		}
 		e.Kind = timeline.KindAlertChange
@@ -111,9 +113,13 @@ func (k *Keeper) Acknowledge(ctx context.Context, in *index.Stored, by string) e
 // policy would open another incident for that alert.
 func (k *Keeper) expire(ctx context.Context, open Alerts) error {
 	all := k.Index.Snapshot()
-	cutoff := model.TimeOf(k.Cutoff(k.Retention()))
+	cutoffs := map[model.Path]model.Time{}
 	for _, s := range all.Own {
-		if s.State != timeline.Resolved || s.Updated >= cutoff {
+		scope := s.Context.Path.Parent().Parent()
+		if _, known := cutoffs[scope]; !known {
+			cutoffs[scope] = model.TimeOf(k.Cutoff(k.Retention(scope)))
+		}
+		if s.State != timeline.Resolved || s.Updated >= cutoffs[scope] {
 			continue
 		}
 		if len(all.Including(s.ID)) > 0 || slices.ContainsFunc(s.Members, func(m *timeline.Member) bool { return open[m.ID] != nil }) {

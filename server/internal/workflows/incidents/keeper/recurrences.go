@@ -13,7 +13,7 @@ import (
 func (p *pass) addRecurrences() {
 	var active map[model.Path]*alerts.Alert
 	for _, d := range p.all {
-		if d.State == timeline.Resolved || d.IsFull() {
+		if d.State == timeline.Resolved || d.IsFull() || p.checkRoom(d.scope()) != nil {
 			continue
 		}
 		if active == nil {

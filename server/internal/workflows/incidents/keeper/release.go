@@ -6,6 +6,7 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/workflows/incidents/index"
 	"banyan/server/internal/workflows/incidents/timeline"
 	"banyan/tree"
@@ -38,6 +39,10 @@ func (r records) Screen(who access.Principal, at *tree.Context, function string,
 // node. A desk further along the route is left to its own node. For a desk that is not on the route,
 // the node where the user signed in applies its rules for a local desk of the same name.
 func (k *Keeper) checkDesk(who access.Principal, in *index.Stored) error {
+	if desk, ofTenant := subjects.TenantDesk(in.Context.Path, in.Ticket.Holder); ofTenant {
+		return k.checkSeesDesk(who, desk)
+	}
+
 	node, _, _ := strings.Cut(in.Ticket.Holder, "/")
 	isElsewhere := node != k.ID.String()
 	for _, hop := range in.Context.Route {
@@ -53,6 +58,10 @@ func (k *Keeper) checkDesk(who access.Principal, in *index.Stored) error {
 	if err != nil {
 		desk = desksPath
 	}
+	return k.checkSeesDesk(who, desk)
+}
+
+func (k *Keeper) checkSeesDesk(who access.Principal, desk model.Path) error {
 	if k.Router.Decide(who, access.Entity{Path: desk, Kind: kindDesk}, model.RightView, false).Allowed {
 		return nil
 	}

@@ -28,7 +28,7 @@ var Schema = model.Schema{
 	Kind: Kind, Description: "Opens incidents for alerts, and groups those that belong together.",
 	Traits: model.Traits{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "its incidents are no longer opened",
-		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed, Watches: true, Alerting: true,
+		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed, Watches: true, Alerting: true,
 	},
 	Form: form,
 	Settings: append([]model.Setting{
@@ -46,6 +46,7 @@ var Schema = model.Schema{
 		model.TextOption("owner", model.Plain, "A user's name, or the path of a rota for whoever is on call."),
 		model.TextOption("procedure", model.Plain, "The checklist to attach, such as /procedures/flood."),
 		model.Option("resolve_after", model.Plain, model.Duration(0), "Resolves an incident when all its alerts have been clear for this long. 0s leaves that to users."),
+		model.Option("per_tenant", model.Risk, model.Bool(false), "For the provider: opens the incident for a tenant's alert in that tenant, whose users then see it and work on it."),
 	}, runas.Settings...),
 	Variables: []model.Variable{{Name: VariableProblem, Type: model.TypeString, Description: "Why it does not work; empty if it does."}},
 }
@@ -56,7 +57,7 @@ const VariableProblem = "problem"
 // Policy holds the validated settings of a policy.
 type Policy struct {
 	Path                 model.Path
-	Enabled              bool
+	Enabled, PerTenant   bool
 	Within, ResolveAfter time.Duration
 	Owner, Procedure     string
 
@@ -76,7 +77,7 @@ func New(path model.Path, get func(string) model.Value) (p *Policy, err error) {
 		Path: path, Enabled: get("enabled").Bool(), Within: get("within").Duration(), ResolveAfter: get("resolve_after").Duration(),
 		Owner: trimmed("owner"), Procedure: trimmed("procedure"),
 		mounted: get("mounted").Bool(), groupBy: controller.SplitList(trimmed("group_by")), title: trimmed("title"),
-		groupOutages: get("group_outages").Bool(),
+		groupOutages: get("group_outages").Bool(), PerTenant: get("per_tenant").Bool(),
 	}
 
 	if p.severity, err = model.ParseSeverity(trimmed("severity")); err != nil {

@@ -22,7 +22,7 @@ var Procedures = model.MustPath("/procedures")
 // ProcedureSchema declares a checklist.
 var ProcedureSchema = model.Schema{
 	Kind: KindProcedure, Description: "A checklist for incidents. An incident keeps the steps as they were when it was attached.",
-	Traits:   model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed},
+	Traits:   model.Traits{Status: model.ByQuality, Sends: model.SendsNothing, Stops: model.StopsNothing, Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed},
 	Form:     procedureForm,
 	Settings: []model.Setting{model.TextOption(SettingSteps, model.HoldsPaths, "One step on each line. To offer a command, add it after =>, like: Stop the pump => set {path}:setpoint 0")},
 }

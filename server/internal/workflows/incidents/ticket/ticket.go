@@ -21,8 +21,8 @@ const (
 type Incidents interface {
 	// Changed returns a channel that is closed at the next change of any incident.
 	Changed() <-chan struct{}
-	// Visible returns all incidents, also those that are resolved or part of another.
-	Visible(who access.Principal) []*apiv1.Incident
+	// Visible returns all incidents below a path, also those that are resolved or part of another.
+	Visible(who access.Principal, below model.Path) []*apiv1.Incident
 	// Detail returns an incident with the entries that have arrived, without who was notified. A late
 	// entry can be listed before earlier arrivals, but within one incident Arrived grows strictly.
 	Detail(who access.Principal, id string) (*apiv1.GetIncidentResponse, error)
