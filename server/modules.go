@@ -101,7 +101,7 @@ func (n *Node) allModules() []controller.Module {
 		},
 	})
 	n.alerts.TellAssignee = notifier.TellAssignee
-	reporter := reports.New(reports.Config{Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, Search: n.api.Search})
+	reporter := reports.New(reports.Config{Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, Search: n.api.Search, MeasureUsage: n.tenants.MeasureUsage})
 	n.api.Reports = reporter
 	statusPages := statuspages.New(statuspages.Config{Env: n.env(), Decider: n.router.Decider, Timeline: reporter.Timeline, Console: notifier.ConsoleURL})
 	n.api.StatusPages = statusPages

@@ -23,7 +23,7 @@ var (
 	streamFamily  = family{title: "stream consumers", kinds: []string{"kafka", "nats"}}
 	reportFamily  = family{
 		title: "reports",
-		kinds: []string{"alert-report", "availability-report", "consumption-report", "query-report", "table"},
+		kinds: []string{"alert-report", "availability-report", "consumption-report", "query-report", "table", "usage-report"},
 	}
 
 	entryFamilies = []family{

@@ -56,6 +56,8 @@ var matrixKinds = map[string]matrixEntry{
 	"alert-report":        madeIn("/reports", "period=1h", "format=csv"),
 	"availability-report": madeIn("/reports", "period=1h", "format=csv"),
 	"consumption-report":  madeIn("/reports", "variables=setpoint", "period=1h", "format=csv"),
+	"usage-report":        madeIn("/reports", "format=csv"),
+	"price-list":          madeIn("/prices", "currency=EUR", "fee=10"),
 	"meter-type":          madeIn("/reports", "paths=/devices/pump", "variables=setpoint"),
 	"meter-change":        madeIn("/reports", "meter=/devices/pump:setpoint", "time=2020-01-01T00:00:00Z", "old_reading=1", "new_reading=0"),
 	"logo":                {only: "it holds a picture"},

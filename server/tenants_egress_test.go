@@ -47,7 +47,7 @@ func connects(kind string) string {
 
 // notConnecting are the other kinds that a tenant may have.
 var notConnecting = []string{
-	"check-override", "alert", "dashboard", "site-plan", "folder", "logo", "maintenance", "meter-change", "meter-type", "plant", "route", "simulator",
+	"check-override", "alert", "dashboard", "site-plan", "folder", "logo", "maintenance", "meter-change", "meter-type", "plant", "price-list", "route", "simulator",
 	"status-page", "status-notice",
 	"incident-policy", "procedure", "model",
 	"tenant-probe",                                                                       // it is dialled

@@ -212,6 +212,8 @@ var topics = map[string]string{
 	"kind/logo":                "reference/reports#add-a-logo",
 	"kind/maintenance":         "reference/alerts#maintenance-windows",
 	"kind/meter-change":        "reference/reports#meter-changes",
+	"kind/price-list":          "reference/usage-and-prices#price-lists",
+	"kind/usage-report":        "reference/usage-and-prices#usage",
 	"kind/meter-type":          "reference/reports#meter-types",
 	"kind/metrics-receiver":    "reference/remote-write-and-otlp#push-metrics-to-a-node",
 	"kind/model":               "reference/models",

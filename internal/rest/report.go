@@ -76,13 +76,13 @@ type ReportRow struct {
 
 // reportQuery documents the parameters. Config.Reports reads them from the URL itself.
 type reportQuery struct {
-	Type        string `query:"type" example:"availability" doc:"table, availability, alerts, consumption or query. Give this or saved."`
-	Saved       string `query:"saved" doc:"The path of a saved table or report at this node. Other parameters replace its settings."`
+	Type        string `query:"type" example:"availability" doc:"table, availability, alerts, consumption, query or usage. Give this or saved."`
+	Saved       string `query:"saved" doc:"The path of a saved table or report at this node, or in one of its tenants. Other parameters replace its settings."`
 	Format      string `query:"format" doc:"json (the default), csv, xlsx, html or pdf."`
-	Paths       string `query:"paths" doc:"All types but query: patterns of contexts, separated by commas."`
+	Paths       string `query:"paths" doc:"All types but query and usage: patterns of contexts, separated by commas."`
 	Variables   string `query:"variables" doc:"table, availability and consumption: names of variables, separated by commas."`
 	Period      string `query:"period" doc:"All types but table: like 24h, yesterday, last-month or 2026-11-01..2026-11-15."`
-	Step        string `query:"step" doc:"alerts, consumption and query: hour, day, week, month or none."`
+	Step        string `query:"step" doc:"alerts, consumption, query and usage: hour (except for usage), day, week, month or none."`
 	Timezone    string `query:"timezone" doc:"Like Europe/Berlin; default the node's."`
 	Where       string `query:"where" doc:"table: a CEL condition on the rows, like value > 80."`
 	GroupBy     string `query:"group_by" doc:"table: node, kind, parent, tags.KEY or columns, separated by commas; all for one row."`
@@ -100,6 +100,8 @@ type reportQuery struct {
 	ResetTime   string `query:"reset_time" doc:"consumption: when a daily meter restarts from 0, in timezone; default 00:00."`
 	Readings    string `query:"readings" doc:"consumption: true adds the start and end reading to each row."`
 	Query       string `query:"query" doc:"query: PromQL, in which $__interval is the length of the step."`
+	Tenants     string `query:"tenants" doc:"usage: names of tenants, separated by commas; by default all that the caller may see."`
+	Prices      string `query:"prices" doc:"consumption and usage: the path of a price list, which adds amounts and a total."`
 	Logo        string `query:"logo" doc:"The path of a logo, or none; default /reports/logo."`
 	Stored      string `query:"stored" doc:"With saved, which may then be a mounted report, and nothing else: the ID of a stored run to download. The report's function stored lists them."`
 }

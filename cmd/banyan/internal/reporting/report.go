@@ -36,27 +36,30 @@ Settings:
 func newReport(c *cli.Invocation) *cobra.Command {
 	return withStored(c, reportCommand(c, &cobra.Command{
 		Use:   "report TYPE|PATH [SETTING=VALUE]...",
-		Short: "Make a report of availability, alerts, consumption or a query",
+		Short: "Make a report of availability, alerts, consumption, a query or usage",
 		Long: `Make a report with your own rights. PATH runs a saved report; settings replace its own.
 
 Types, and their settings besides period and timezone:
   availability   paths, target, outages, and variables with up to judge values instead of devices
   alerts         paths, step
-  consumption    paths, variables, step, meter_type, interval, reset_time, rollover, readings
+  consumption    paths, variables, step, meter_type, interval, reset_time, rollover, readings, prices
   query          query, step
+  usage          tenants, step, prices
 
 A period is like 24h, 7d, yesterday, last-week, this-month, 2026-11 or 2026-11-01..2026-11-15.
 A step is hour, day, week, month or none.
 A meter_type is rising, daily or session (reset to 0), net, interval-end or interval-start (amounts),
 or power. It applies to the meters that no context of the kind meter-type declares.
+prices is the path of a price list, which adds amounts and a total.
 
 The scheduled runs of a saved report or table are stored. --list shows them, also for one of another
 node, and --stored downloads one, under its own name unless you give --output.` + cli.ReportOutputHelp,
 		Example: `  banyan report availability period=last-month --output availability.pdf
   banyan report consumption variables=energy period=2026-11 timezone=Europe/Berlin
+  banyan report consumption variables=energy period=2027-01 prices=/prices/power
   banyan report /reports/weekly period=yesterday
   banyan report /sites/berlin/reports/monthly --stored latest`,
-		ValidArgs: []string{"availability", "alerts", "consumption", "query"},
+		ValidArgs: []string{"availability", "alerts", "consumption", "query", "usage"},
 	}, func(first string) url.Values {
 		if strings.HasPrefix(first, "/") {
 			return url.Values{"saved": {first}}

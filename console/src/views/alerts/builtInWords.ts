@@ -39,7 +39,7 @@ export const WORDS: Record<string, { sentence: string; when: string; severity: s
   "node-out-of-memory": { sentence: "The node has started after it was probably killed for lack of memory. The alert clears after 10 minutes.", when: "value != \"\"", severity: "", delay: "" },
   "pagerduty-failing": { sentence: "Acknowledgements do not come back from PagerDuty.", when: "kind == \"webhook\" && value != \"\"", severity: "", delay: "" },
   "peer-outdated": { sentence: "A linked node is more than one release behind this one.", when: "value != \"\"", severity: "", delay: "" },
-  "report-failing": { sentence: "A scheduled report is not stored, or has not reached a recipient.", when: "value == \"failing\" && kind in [\"table\", \"availability-report\", \"alert-report\", \"consumption-report\", \"query-report\"]", severity: "", delay: "" },
+  "report-failing": { sentence: "A scheduled report is not stored, or has not reached a recipient.", when: "value == \"failing\" && kind in [\"table\", \"availability-report\", \"alert-report\", \"consumption-report\", \"query-report\", \"usage-report\"]", severity: "", delay: "" },
   "rollout-held": { sentence: "The roll-out of a staged assignment has stopped or paused.", when: "kind == \"fleet-assignment\" && vars.rollout in [\"paused\", \"stopped\"]", severity: "", delay: "" },
   "route-failing": { sentence: "A route names a channel that is gone, has only disabled ones, or can match no alert.", when: "value == \"failing\" && kind == \"route\"", severity: "", delay: "" },
   "sender-problem": { sentence: "A known sender keeps losing data, or its token is about to expire.", when: "false", severity: "", delay: "" },

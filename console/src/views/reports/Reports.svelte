@@ -28,8 +28,12 @@
       more: pages.some((page) => page.next),
     };
   });
-  // The report of another node has that node's paths, and runs only there.
-  const own = $derived(catalog.value?.saved.filter((c) => !sites.of(c.path)?.via?.length) ?? []);
+  // The report of another node has that node's paths, and runs only there, unless that is a tenant's worker.
+  const ON_WORKER = /^\/workers\/[^/]+\/tenants\/[^/]+\/(?!sites\/)/;
+  const own = $derived(
+    catalog.value?.saved.filter((c) => ON_WORKER.test(c.path) || !sites.of(c.path)?.via?.length) ?? [],
+  );
+  const tenantOf = (path: string) => (session.tenant ? undefined : /\/tenants\/([^/]+)\//.exec(path)?.[1]);
   const others = $derived(catalog.value?.saved.filter((c) => !own.includes(c)) ?? []);
   const other = $derived(others.find((c) => c.path === route.params.saved));
   const saved = $derived(own.find((c) => c.path === route.params.saved));
@@ -77,7 +81,8 @@
         title={one.path}
         aria-current={one === saved ? 'page' : undefined}
       >
-        <Icon name={one.kind === 'table' ? 'table' : 'reports'} size={14} /><span class="clip">{title(one)}</span>
+        <Icon name={one.kind === 'table' ? 'table' : 'reports'} size={14} />
+        <span class="clip">{[tenantOf(one.path), title(one)].filter(Boolean).join(': ')}</span>
       </a>
     {/each}
     {#if others.length}<h3 class="wide-only">At other nodes</h3>{/if}

@@ -48,7 +48,7 @@
   const ready = $derived(Boolean(path ?? (!type.needs || settings[type.needs])));
   const report = new Resource(async (signal) => (ready ? run(query, signal) : undefined));
 
-  const isBasic = ({ name }: FieldSpec) => ['period', 'step', 'target', type.needs].includes(name);
+  const isBasic = ({ name }: FieldSpec) => ['period', 'step', 'target', 'tenants', 'prices', type.needs].includes(name);
   const paths = $derived(fields.find((spec) => spec.name === 'paths'));
   const rest = $derived(fields.filter((spec) => !isBasic(spec)));
   /** Starts unfolded if the URL sets one of the folded settings. */
@@ -103,6 +103,7 @@
     <Field
       {spec}
       kind={kind.name}
+      site={spec.name === 'prices' ? session.tenant?.home : undefined}
       required={!path && spec.name === type.needs}
       value={valueOf(spec)}
       onchange={(draft) => (drafts = { ...drafts, [spec.name]: String(draft) })}

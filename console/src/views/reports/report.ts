@@ -46,6 +46,7 @@ export const TYPES: ReportType[] = [
   { id: 'alerts', kind: 'alert-report', title: 'Alert statistics', icon: 'alerts' },
   { id: 'consumption', kind: 'consumption-report', title: 'Consumption', icon: 'statistics', needs: 'variables' },
   { id: 'query', kind: 'query-report', title: 'Query', icon: 'explore', needs: 'query' },
+  { id: 'usage', kind: 'usage-report', title: 'Tenant usage', icon: 'tenant' },
   { id: 'table', kind: 'table', title: 'Table', icon: 'table', needs: 'variables' },
 ];
 

@@ -26,6 +26,8 @@ func chartsOf(kind string, tables []*document.Table) []document.Chart {
 		return queryChart(tables[0])
 	case kindConsumption:
 		return consumptionCharts(tables)
+	case kindUsage:
+		return nil
 	}
 	return tableChart(tables[0])
 }

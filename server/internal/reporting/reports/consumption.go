@@ -55,25 +55,30 @@ func (r *run) consumption(ctx context.Context) error {
 	if len(all)*(len(r.steps)+1) > document.MaxRows {
 		return model.Errorf(model.KindExhausted, "the report has more than %d rows: select fewer counters or a longer step", document.MaxRows)
 	}
-	usage := make([][]tally.Usage, len(all))
 	changes := r.meterChanges(all)
 	meterings, err := r.meterings(ctx, all)
 	if err != nil {
 		return err
 	}
-	err = inParallel(ctx, len(all), func(ctx context.Context, i int) (err error) {
-		usage[i], err = r.meter(ctx, all[i], meterings[i], changes[all[i]])
-		if gone := all[i].removed; err == nil && !gone.IsZero() {
-			if after := slices.IndexFunc(r.steps, func(step tally.Period) bool { return !step.From.Before(gone) }); after >= 0 {
-				usage[i] = usage[i][:after]
+	measure := func(ctx context.Context) ([][]tally.Usage, error) {
+		usage := make([][]tally.Usage, len(all))
+		err := inParallel(ctx, len(all), func(ctx context.Context, i int) (err error) {
+			usage[i], err = r.meter(ctx, all[i], meterings[i], changes[all[i]])
+			if gone := all[i].removed; err == nil && !gone.IsZero() {
+				if after := slices.IndexFunc(r.steps, func(step tally.Period) bool { return !step.From.Before(gone) }); after >= 0 {
+					usage[i] = usage[i][:after]
+				}
 			}
-		}
-		return err
-	})
+			return err
+		})
+		return usage, err
+	}
+	usage, err := measure(ctx)
 	if err != nil {
 		return err
 	}
 
+	r.markOmissions()
 	perCounter := r.listUsage(all, usage)
 	r.explainGaps(all)
 	perStep := r.totals(all, usage)
@@ -83,6 +88,11 @@ func (r *run) consumption(ctx context.Context) error {
 	r.listChanges(all, changes)
 	r.addFigure("Counters", int64(len(all)))
 	r.doc.Title = "Consumption"
+	if r.bill != nil {
+		if err := r.chargeConsumption(ctx, all, measure); err != nil {
+			return err
+		}
+	}
 	if !slices.ContainsFunc(meterings, func(eras []metering) bool { return !eras[0].Type.IsFlow() }) {
 		return nil
 	}

@@ -46,6 +46,7 @@ func (s *Service) makeEdition(ctx context.Context, who access.Principal, c *tree
 
 	sp.title = cmp.Or(c.Label, c.Path.Base())
 	sp.saved = c.Path
+	sp.tenant, _ = placeOf(s.cfg.Tree, c)
 	sp.traced = true
 	r, content, err := s.render(ctx, who, sp, e.Format)
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/reporting/reports/document"
 	"banyan/tree"
 )
@@ -43,7 +44,7 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		refuse(w, err)
 		return
 	}
-	result, content, err := s.render(r.Context(), who, sp, format)
+	result, content, err := s.render(r.Context(), isolation.Confine(s.cfg.Tree, who, sp.tenant.own), sp, format)
 	if err != nil {
 		refuse(w, err)
 		return
@@ -90,9 +91,13 @@ func (s *Service) request(who access.Principal, rawQuery string) (sp *spec, name
 		}
 		name = c.Path.Base()
 	} else if !known {
-		return nil, "", "", invalid.Setting("type", "use table, availability, alerts, consumption or query, or the path of a saved report", "there is no report %.40q", name)
+		return nil, "", "", invalid.Setting("type", "use table, availability, alerts, consumption, query or usage, or the path of a saved report", "there is no report %.40q", name)
 	}
 
+	var place tenantPlace
+	if given.Has("saved") {
+		place, _ = placeOf(s.cfg.Tree, &c)
+	}
 	values, err := parseSettings(c.Schema, given)
 	if err != nil {
 		return nil, "", "", err
@@ -101,10 +106,11 @@ func (s *Service) request(who access.Principal, rawQuery string) (sp *spec, name
 		if v, replaced := values[name]; replaced {
 			return v
 		}
-		return c.SettingNamed(name)
+		return place.setting(&c, name)
 	}, s.cfg.Now())
 	if err == nil && given.Has("saved") {
 		sp.title, sp.saved = cmp.Or(c.Label, name), c.Path
+		sp.tenant = place
 	}
 	if logo := given.Get(settingLogo); err == nil && logo != "" && logo != noLogo {
 		_, err = findLogo(s.cfg.Tree, s.cfg.Router.Decider(), who, logo)
@@ -144,12 +150,13 @@ func (s *Service) lookup(who access.Principal, text string) (tree.Context, error
 		return tree.Context{}, err
 	}
 	c, err := s.cfg.Router.Look(who, op, model.Address{Path: path})
-	switch {
-	case err != nil:
+	if err != nil {
 		return c, err
+	}
+	switch _, inTenant := placeOf(s.cfg.Tree, &c); {
 	case !isReport(c.Schema.Kind):
 		return c, model.Errorf(model.KindInvalid, "%s is of kind %s, not a table or a report", path, c.Schema.Kind)
-	case !controller.Own(&c):
+	case !controller.Own(&c) && !inTenant:
 		return c, &model.Error{
 			Kind: model.KindUnsupported, Detail: text + " belongs to another node, and its paths are that node's",
 			Remedy: "run it at that node, download one of its stored runs, or call its function send",

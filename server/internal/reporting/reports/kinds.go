@@ -113,7 +113,8 @@ var schemas = map[string]model.Schema{
 		model.Option(settingRollover, model.Plain, model.Float64(0), "The reading at which the counters wrap to 0, like 4294967296; 0 if they do not."),
 		model.Option(settingReadings, model.Plain, model.Bool(false), "Whether each row also has its start and end reading, with their times."),
 		model.Option(settingMeterType, model.Plain, model.String(typeAuto), "Of the meters that no meter-type context declares: "+typeNames+". auto assumes rising, and marks those that look otherwise."),
-		meterInterval, meterResetTime),
+		meterInterval, meterResetTime, prices),
+	"usage": usageSchema(),
 	"query": schema(kindQuery, "A PromQL query, evaluated at the end of each hour, day, week or month.", queryForm,
 		model.TextOption(settingQuery, model.HoldsCode, "PromQL. $__interval stands for the length of the step, as in max_over_time(cpu_percent[$__interval])."), period("7d"), step),
 }

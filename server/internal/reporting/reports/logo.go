@@ -8,7 +8,6 @@ import (
 	"banyan/internal/invalid"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
-	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/reporting/reports/document"
 	"banyan/tree"
 )
@@ -64,10 +63,7 @@ func (r *run) addLogo() {
 	if r.logo == noLogo {
 		return
 	}
-	standard := defaultLogo
-	if tenant, inside := isolation.Above(r.cfg.Tree, r.saved); inside {
-		standard, _ = tenant.Path.Join(defaultLogo)
-	}
+	standard, _ := r.tenant.home.Join(defaultLogo) // six short segments always fit
 	c, err := findLogo(r.cfg.Tree, r.authorizer, r.who, cmp.Or(r.logo, standard.String()))
 	if err == nil {
 		r.doc.Logo, err = document.ParseLogo(c.SettingNamed(settingImage).Bytes())

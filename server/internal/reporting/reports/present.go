@@ -25,7 +25,7 @@ func (r *run) present(ctx context.Context) {
 	var texts []string
 	for _, t := range r.doc.Tables {
 		markInexact(r.kind, t)
-		t.Rank = map[string]int{"Meter readings": -2, "Meter changes": -1, "Consumption": 1}[t.Title]
+		t.Rank = map[string]int{titleCharges: -3, "Meter readings": -2, "Meter changes": -1, "Consumption": 1}[t.Title]
 		t.Redundant = t.Title == "Totals by counter"
 		for j := range t.Columns {
 			if t.Columns[j].Paths = slices.Contains(pathColumns, t.Columns[j].Name) && !t.Columns[j].Numeric; t.Columns[j].Paths {
@@ -37,7 +37,7 @@ func (r *run) present(ctx context.Context) {
 	}
 	removed := r.removedAmong(ctx, texts)
 	r.addLabels(append(texts, document.PathsIn(strings.Join(slices.Concat(r.doc.Warnings, r.doc.Notes), " "))...), removed)
-	r.doc.Charts = chartsOf(r.kind, r.doc.Tables)
+	r.doc.Charts = chartsOf(r.kind, slices.DeleteFunc(slices.Clone(r.doc.Tables), func(t *document.Table) bool { return t.Title == titleCharges }))
 	r.addLogo()
 }
 

@@ -17,9 +17,11 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/server/internal/alerting/notify"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/releases"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/runas"
 	"banyan/server/internal/federation/withdrawal"
+	"banyan/server/internal/reporting/reports/usage"
 	"banyan/server/internal/timeseries/history"
 	"banyan/server/internal/timeseries/query"
 	"banyan/tree"
@@ -37,6 +39,8 @@ type Config struct {
 	Notify  *notify.Service
 	// Search searches the event logs of all tiers with the rights of the caller in ctx.
 	Search func(ctx context.Context, q *apiv1.SearchRequest) (*apiv1.SearchResponse, error)
+	// MeasureUsage returns the present counts of tenants.
+	MeasureUsage func() []usage.Measurement
 }
 
 // Service is the module, and the controller of its kinds.
@@ -50,6 +54,7 @@ type Service struct {
 	// withheld marks the stored runs that only administrators may read.
 	withheld *withdrawal.Holds
 	authors  *runas.Monitor
+	recorder *usage.Recorder
 
 	mu    sync.Mutex // guards saved
 	saved map[model.ContextID]model.Path
@@ -62,6 +67,7 @@ func New(cfg Config) *Service {
 		cfg: cfg, running: make(chan struct{}, maxRunning), wake: make(chan struct{}, 1), saved: map[model.ContextID]model.Path{},
 		runIndex: runIndex{dropped: map[string]int64{}}, withheld: withdrawal.NewHolds(spaceWithheld),
 	}
+	s.recorder = &usage.Recorder{Env: cfg.Env, Measure: cfg.MeasureUsage}
 	s.guard = memguard.New(memguard.Process, "the report", "select fewer contexts or a shorter period")
 	s.authors = runas.NewMonitor(cfg.Env, isReport, s.authorProblem)
 	return s
@@ -72,13 +78,13 @@ func (s *Service) Module() controller.Module {
 	m := controller.Module{
 		Name: "reports", Roots: []controller.Root{{Path: Root, Label: "Reports"}}, Observe: s.observe, Checks: s.checks,
 		Start:  func(ctx context.Context) error { return s.withheld.Load(ctx, s.cfg.Store) },
-		Tasks:  []controller.Task{{Name: "report schedules", Run: s.runSchedules}, {Name: "authors of reports", Run: s.authors.Run}},
+		Tasks:  []controller.Task{{Name: "report schedules", Run: s.runSchedules}, {Name: "authors of reports", Run: s.authors.Run}, {Name: "daily usage", Run: s.recorder.Run}},
 		Routes: []controller.Route{{Pattern: "GET /v1/report", Requirement: access.Requirement{Who: access.Filtered, Right: model.RightView}, Handler: s}},
 	}
 	for _, name := range slices.Sorted(maps.Keys(schemas)) {
 		m.Kinds = append(m.Kinds, controller.Declaration{Schema: schemas[name], Kind: controller.Kind{Controller: s, Folder: Root, Implied: runas.Implied}})
 	}
-	m.Kinds = append(m.Kinds, meterChangeKind())
+	m.Kinds = append(m.Kinds, meterChangeKind(), priceListKind())
 	m.Kinds = append(m.Kinds, meterTypeKind(s.cfg.Env))
 	m.Kinds = append(m.Kinds, controller.Declaration{Schema: logoSchema, Kind: controller.Kind{Controller: logos{}, Folder: Root}})
 	return m
@@ -128,6 +134,14 @@ func (s *Service) Check(_ context.Context, p *controller.Proposal) error {
 	}
 	if sp.logo != "" && sp.logo != noLogo {
 		if _, err := findLogo(p.Tree, p.Rights, p.By, sp.logo); err != nil && slices.ContainsFunc(p.Settings, func(a model.Argument) bool { return a.Name == settingLogo }) {
+			return err
+		}
+	}
+	if _, given := p.Given(settingPrices); given && sp.prices != "" {
+		if !s.cfg.Releases.AllRun(releases.Format7) {
+			return invalid.Setting(settingPrices, "finish the upgrade first", "an older release would leave out the amounts")
+		}
+		if _, _, err := findPriceList(p.Tree, p.Rights, p.By, sp.prices); err != nil {
 			return err
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/reporting/reports/document"
+	"banyan/server/internal/reporting/reports/usage"
 	"banyan/tree"
 )
 
@@ -32,6 +33,8 @@ type run struct {
 	who        access.Principal
 	authorizer *access.Decider
 	doc        *document.Document
+	recorder   *usage.Recorder
+	bill       *bill // nil without a price list
 
 	lacksSeries bool // some series that belong in the report could not be read
 
@@ -71,7 +74,7 @@ func (s *Service) render(ctx context.Context, who access.Principal, sp *spec, fo
 
 // compose makes a document.
 func (s *Service) compose(ctx context.Context, who access.Principal, sp *spec) (*run, error) {
-	r := &run{spec: sp, cfg: &s.cfg, who: who, authorizer: s.cfg.Router.Decider(), missing: map[string]*apiv1.MissingNode{}}
+	r := &run{spec: sp, cfg: &s.cfg, recorder: s.recorder, who: who, authorizer: s.cfg.Router.Decider(), missing: map[string]*apiv1.MissingNode{}}
 	if sp.traced {
 		r.read = map[sourceEntry]map[model.Path]bool{}
 	}
@@ -80,8 +83,12 @@ func (s *Service) compose(ctx context.Context, who access.Principal, sp *spec) (
 		Origin: fmt.Sprintf("Made by Banyan at %s on %s, with the rights of %s.", s.cfg.Name, s.cfg.Now().In(sp.at.Location()).Format("2006-01-02 15:04 MST"), who.Chain),
 	}
 
+	if err := r.loadPrices(); err != nil {
+		return nil, err
+	}
 	fill := map[string]func(context.Context) error{
 		kindTable: r.table, kindAvailability: r.availability, kindAlerts: r.alerts, kindConsumption: r.consumption, kindQuery: r.promQL,
+		kindUsage: r.tenantUsage,
 	}[sp.kind]
 	if err := fill(ctx); ctx.Err() != nil {
 		return nil, &model.Error{Kind: model.KindTimeout, Detail: "the report ran out of time; the limit is " + maxDuration.String(), Remedy: "select fewer contexts or a shorter period"}

@@ -29,9 +29,12 @@ type settings func(name string) model.Value
 // spec holds the validated settings of a table or a report, as of one time.
 type spec struct {
 	kind, title string
-	saved       model.Path // of the report; the root for one that is not saved
-	traced      bool       // its sources are recorded
+	saved       model.Path  // of the report; the root for one that is not saved
+	traced      bool        // its sources are recorded
+	tenant      tenantPlace // of a report that is saved in a tenant
 	logo        string
+	prices      string // the path of a price list
+	tenants     []string
 	at          time.Time // in the report's zone
 	paths       []model.Pattern
 	variables   []string
@@ -76,7 +79,7 @@ func parseSpec(kind string, get settings, now time.Time) (*spec, error) {
 	s := &spec{
 		kind: kind, at: now.Truncate(time.Millisecond).In(zone), limit: get(settingLimit).Int64(), query: get(settingQuery).Text(),
 		target: get(settingTarget).Float64(), rollover: get(settingRollover).Float64(), readings: get(settingReadings).Bool(), logo: get(settingLogo).Text(),
-		outages: get(settingOutages).Bool(), siteMaintenance: get(settingSiteWindows).Bool(),
+		outages: get(settingOutages).Bool(), siteMaintenance: get(settingSiteWindows).Bool(), prices: get(settingPrices).Text(),
 	}
 
 	if err := s.parseLists(get); err != nil {
@@ -102,7 +105,7 @@ func (s *spec) parseLists(get settings) (err error) {
 	var patterns, windows []string
 	for name, list := range map[string]*[]string{
 		settingPaths: &patterns, settingVariables: &s.variables, settingGroupBy: &s.groupBy, settingAggregate: &s.aggregates, settingSort: &s.sort,
-		settingMaintenance: &windows,
+		settingMaintenance: &windows, settingTenants: &s.tenants,
 	} {
 		if *list = controller.SplitList(get(name).Text()); len(*list) > maxListed {
 			return invalid.Setting(name, "remove some", "%d entries, at most %d are allowed", len(*list), maxListed)
@@ -155,7 +158,7 @@ func (s *spec) check() error {
 	c := s.condition
 	needsMoreThanValue := c != nil && (len(c.Vars)+len(c.Settings) > 0 || c.Clock)
 	switch {
-	case len(s.paths) == 0 && s.kind != kindQuery:
+	case len(s.paths) == 0 && s.kind != kindQuery && s.kind != kindUsage:
 		return invalid.Setting(settingPaths, "write it like /devices/**", "it selects nothing")
 	case len(s.variables) == 0 && (s.kind == kindTable || s.kind == kindConsumption):
 		return invalid.Setting(settingVariables, "name one, like cpu_percent or energy", "at least one is needed")

@@ -59,6 +59,7 @@
       bind:value={text}
       oninput={() => listing.rewind()}
     />
+    <a class="button" href={route.to('reports', { type: 'usage' })}>Usage</a>
     <Pager of={listing} padded={false} />
   </div>
 {/if}
@@ -118,6 +119,7 @@
                   >
                     Probes
                   </button>
+                  <a class="button compact" href={route.to('reports', { type: 'usage', tenants: base(path) })}>Usage</a>
                   <Menu label="Actions for {title(tenant)}" items={actions(path, title(tenant))} />
                 </div>
               </td>

@@ -76,7 +76,7 @@ var LinkDownStates = []string{"connecting", "starting", "stale", "stalled", "ref
 // compares them with the traits of all kinds.
 var (
 	channelKinds = []string{"webhook", "email", "alertmanager", "xmpp", "heartbeat"}
-	reportKinds  = []string{"table", "availability-report", "alert-report", "consumption-report", "query-report"}
+	reportKinds  = []string{"table", "availability-report", "alert-report", "consumption-report", "query-report", "usage-report"}
 )
 
 // Kinds lists, by built-in definition, the only kinds for which its condition can hold. Other

@@ -11,6 +11,7 @@ import (
 // former has the settings with which earlier releases created a definition, where they differ from today's.
 var former = map[string]map[string]string{
 	definitionFailing: {"watch": "/alerts/**:problem, /models/**:problem", "when": `value != ""`},
+	"report-failing":  {"when": `value == "failing" && kind in ["table", "availability-report", "alert-report", "consumption-report", "query-report"]`},
 }
 
 // Updates returns today's values for a stored definition that still has all the former ones.

@@ -78,7 +78,7 @@ type Column struct {
 	Prose bool `json:"-"`
 }
 
-// Row has one cell for each column: nil, string, bool, int64, float64, Percent, time.Duration or
+// Row has one cell for each column: nil, string, bool, int64, float64, Percent, Decimal, time.Duration or
 // time.Time. Times are shown in their own zone.
 type Row struct {
 	Cells []any
@@ -90,6 +90,9 @@ type Row struct {
 
 // Percent is a share from 0 to 100. It is rounded down, so that 99.9999 never reads as 100.
 type Percent float64
+
+// Decimal is an exact number, such as an amount of money. Every format shows all of its digits.
+type Decimal string
 
 // Add appends a row.
 func (t *Table) Add(flagged bool, cells ...any) {
@@ -179,6 +182,9 @@ func Number(cell any) (value float64, ok bool) {
 		return v, !math.IsNaN(v) && !math.IsInf(v, 0)
 	case Percent:
 		return float64(v), true
+	case Decimal:
+		number, err := strconv.ParseFloat(string(v), 64)
+		return number, err == nil
 	case time.Duration:
 		return v.Seconds(), true
 	}
@@ -190,6 +196,8 @@ func exact(cell any) any {
 	switch v := cell.(type) {
 	case nil, string, bool, int64:
 		return v
+	case Decimal:
+		return json.Number(v)
 	case time.Time:
 		return v.Format(time.RFC3339Nano)
 	}

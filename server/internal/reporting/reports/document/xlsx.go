@@ -134,6 +134,9 @@ func numberFormat(cell any, decimals int, inexact bool) (format string) {
 		if size := math.Abs(v); size == 0 || size >= 0.1 && size < 1e15 {
 			format = strings.TrimSuffix("0."+strings.Repeat("0", decimals), ".")
 		}
+	case Decimal:
+		_, fraction, _ := strings.Cut(string(v), ".")
+		format = strings.TrimSuffix("0."+strings.Repeat("0", len(fraction)), ".")
 	case Percent:
 		if shown := math.Round(float64(v) * 1000); shown <= float64(v)*1000 || math.Mod(shown, 10) != 0 {
 			format = "0.000"

@@ -25,6 +25,11 @@ type Period struct{ From, Until time.Time }
 // Length is the elapsed time: a day has 23 or 25 hours when the clocks change.
 func (p Period) Length() time.Duration { return p.Until.Sub(p.From) }
 
+// ShareOfDay returns which part a period within one day is of that day.
+func (p Period) ShareOfDay() float64 {
+	return float64(p.Length()) / float64(boundary(p.From, "day", 1).Sub(boundary(p.From, "day", 0)))
+}
+
 // overlaps yields the index of each step that shares time with a period, and that time.
 func overlaps(steps []Period, period Period) iter.Seq2[int, time.Duration] {
 	return func(yield func(int, time.Duration) bool) {
