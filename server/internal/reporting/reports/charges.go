@@ -187,7 +187,8 @@ func (r *run) listCharges(names ...string) {
 		label += " (" + b.total.doubts.status() + ")"
 	}
 	r.addFigure(label, string(b.money(b.total.amount))+" "+b.list.Currency)
-	if slices.Sort(b.unpriced); len(b.unpriced) > 0 {
+	slices.Sort(b.unpriced)
+	if len(b.unpriced) > 0 {
 		r.doc.Warn("The price list lacks a price for some days or all, so the total leaves them out (no price): %s.", document.Some(slices.Compact(b.unpriced)))
 	}
 	r.doc.Notes = append(r.doc.Notes, fmt.Sprintf("Each quantity is rounded to %d decimals and each amount to %d, half away from zero. "+

@@ -53,13 +53,15 @@ func TestDailyCountsSurviveRestartsAndExpire(t *testing.T) {
 			t.Fatalf("got %v, %v, want %v", days[:5], err, want)
 		}
 
-		stopUntil(start.AddDate(3, 0, 0)) // it cannot be told from a wrong clock
-		if all, _ := r.Tenants(t.Context()); len(all) != 1 || all[0].First != "2000-01-01" || all[0].Last != "2000-01-04" {
-			t.Errorf("after a jump of the clock: got %v", all)
-		}
-		for from, want := range map[string]int{"2000-01-01": 0, "2000-02-01": 2} {
-			if deletions, err := r.expired(t.Context(), from); err != nil || len(deletions) != want {
-				t.Errorf("from %s: got %v, %v", from, deletions, err)
+		for _, c := range []struct {
+			at   time.Time
+			kept bool
+		}{{start.AddDate(0, KeptMonths+1, -1), true}, {start.AddDate(0, KeptMonths+1, 0), false}} {
+			stopUntil(c.at) // this store does not watch the clock, so downtime counts as age
+			all, _ := r.Tenants(t.Context())
+			days, _ = r.Month(t.Context(), "1", start)
+			if (len(all) == 1) != c.kept || (days[0] == want[0]) != c.kept {
+				t.Errorf("at %v: got %v and %v", c.at, all, days[0])
 			}
 		}
 	})
