@@ -222,15 +222,26 @@ func trySharedDesk(t *testing.T, c *cloud) {
 	}
 	c.acts("a desk that you may not see", acme.token, id, "release-ticket", "", "")
 
-	// An incident that the tenant opens gets a ticket too, and no comment.
-	own := c.openIncident(acme.token, `{"title":"No water"}`)
-	c.awaitAnswer(acme.token, "/incidents/"+own, `"number":"3"`)
+	// The incidents that the tenant opens, in its home and on its probe, get tickets too, and no comment.
+	c.addProbe(acme)
+	c.until(acme.home+plantSite+"/incidents:retention", "2160h0m0s")
+	own := []string{c.openIncident(acme.token, `{"title":"No water"}`), c.openIncident(acme.token, `{"title":"No power","at":"`+acme.home+plantSite+`"}`)}
+	for _, id := range own {
+		c.awaitAnswer(acme.token, "/incidents/"+id, `"status":"New"`)
+	}
 	mock.Do(func() {
-		mock.Tickets[2].Comments = append(mock.Tickets[2].Comments, desktest.Comment{Author: "agent", Text: secretWord})
-		mock.Tickets[2].Status = "In Progress"
+		for _, ticket := range mock.Tickets[2:] {
+			if got := fmt.Sprint(ticket.Fields["custom_field_values"]); got != "map[1:x 2:acme Ltd]" {
+				t.Errorf("%s has the fields %s", ticket.Title, got)
+			}
+			ticket.Comments = append(ticket.Comments, desktest.Comment{Author: "agent", Text: secretWord})
+			ticket.Status = "In Progress"
+		}
 	})
-	if answer := c.awaitAnswer(acme.token, "/incidents/"+own, `"status":"In Progress"`); leaks(answer) {
-		t.Errorf("the tenant sees %s", answer)
+	for _, id := range own {
+		if answer := c.awaitAnswer(acme.token, "/incidents/"+id, `"status":"In Progress"`); leaks(answer) {
+			t.Errorf("the tenant sees %s", answer)
+		}
 	}
 	c.ok(c.token, "call /tenants/acme:delete", "name=acme")
 }

@@ -13,9 +13,7 @@
 
   const sites = useSites();
   const found = new Resource((signal) => find({ kind: 'desk', limit: 1000 }, signal));
-  const desks = $derived(
-    found.value?.children.filter(({ path }) => within(incident.path, parent(parent(path)))) ?? [],
-  );
+  const desks = $derived(found.value?.children.filter(({ path }) => within(incident.path, parent(parent(path)))) ?? []);
   let desk = $state('');
 
   async function submit() {

@@ -12,6 +12,7 @@ import (
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/workflows/incidents/keeper"
 	"banyan/server/moduletest"
 	"banyan/store"
 )
@@ -33,7 +34,7 @@ func (h *slowHistory) Forget(_ context.Context, below model.Path) (done bool, er
 	return h.calls[below] == 0, nil
 }
 
-// start runs the module without probes and devices. Of alerts and checks it has only the kinds, since
+// start runs the module without probes and devices. Of alerts, checks and incidents it has only the kinds, since
 // each tenant gets contexts of them.
 func start(t *testing.T, history *slowHistory) *moduletest.Node {
 	return moduletest.Start(t, func(n *moduletest.Node) []controller.Module {
@@ -44,6 +45,7 @@ func start(t *testing.T, history *slowHistory) *moduletest.Node {
 		return []controller.Module{
 			{Name: "alerts", Kinds: alerts.New(alerts.Config{Env: n.Env, Router: n.Router}).Module().Kinds},
 			{Name: "checks", Kinds: []controller.Declaration{{Schema: checks.Schema}}},
+			{Name: "incidents", Kinds: new(keeper.Keeper).Declarations()},
 			s.Module(),
 		}
 	})
