@@ -86,7 +86,7 @@ import (
 // allModules is every module of a node. A new feature is one more line here. Observers are called, and
 // tasks are started, in this order: rights first, the API last.
 func (n *Node) allModules() []controller.Module {
-	onCall := oncall.New(oncall.Config{Env: n.env(), Router: n.router, Policies: n.auth.Policies})
+	onCall := oncall.New(oncall.Config{Env: n.env(), Router: n.router, Policies: n.auth.Policies, Belongs: tenants.Belongs})
 	n.router.Warners = []router.Warner{
 		{Folders: []model.Path{controller.LinksPath, controller.ExportsPath}, Warnings: n.withdrawal.Warnings},
 		{Folders: []model.Path{controller.ExportsPath}, Warnings: n.tunnels.Warnings},
@@ -101,6 +101,7 @@ func (n *Node) allModules() []controller.Module {
 		},
 	})
 	n.alerts.TellAssignee = notifier.TellAssignee
+	n.tenants.OnCall, n.tenants.Console = onCall, notifier.ConsoleURL
 	reporter := reports.New(reports.Config{Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, Search: n.api.Search, MeasureUsage: n.tenants.MeasureUsage})
 	n.api.Reports = reporter
 	statusPages := statuspages.New(statuspages.Config{Env: n.env(), Decider: n.router.Decider, Timeline: reporter.Timeline, Console: notifier.ConsoleURL})

@@ -27,6 +27,7 @@ var connecting = map[string][]string{
 	"http":               {"url=http://localhost:TCP/", "url=http://127.0.0.2:1/ proxy=http://localhost:TCP"},
 	"modbus":             {"address=localhost:TCP profile=power-meter"},
 	"mqtt":               {"url=mqtt://localhost:TCP topics=#", "url=ws://localhost:TCP topics=#"},
+	"heartbeat":          {"url=http://localhost:TCP/ interval=1s"},
 	"ping":               {"host=127.0.0.1"},
 	"prometheus":         {"url=http://localhost:TCP/metrics metrics=up"},
 	"prometheus-targets": {"url=http://localhost:TCP/targets"},
@@ -47,7 +48,7 @@ func connects(kind string) string {
 
 // notConnecting are the other kinds that a tenant may have.
 var notConnecting = []string{
-	"check-override", "alert", "dashboard", "site-plan", "folder", "logo", "maintenance", "meter-change", "meter-type", "plant", "price-list", "route", "simulator",
+	"check-override", "alert", "dashboard", "site-plan", "folder", "logo", "maintenance", "meter-change", "meter-type", "plant", "price-list", "rota", "route", "simulator",
 	"status-page", "status-notice",
 	"incident-policy", "procedure", "model",
 	"tenant-probe",                                                                       // it is dialled
@@ -126,6 +127,8 @@ func TestTenantReachesOnlyItsAllowList(t *testing.T) {
 		for _, p := range all {
 			if c.kinds.IsDevice(p.kind) {
 				c.untilError(p.path, notAllowed)
+			} else if p.kind == "heartbeat" { // it connects by itself
+				c.untilText(func() string { return c.textAt(p.path + ":detail") }, notAllowed)
 			} else {
 				c.refuses(notAllowed, acme.token, "call "+p.path+connects(p.kind))
 			}

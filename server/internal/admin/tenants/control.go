@@ -71,7 +71,7 @@ func checkSettings(p *controller.Proposal) error {
 	if p.After(isolation.SettingMinPollInterval).Duration() < 0 {
 		return model.Errorf(model.KindInvalid, "%s must not be negative", isolation.SettingMinPollInterval)
 	}
-	return nil
+	return checkContactSettings(p)
 }
 
 func (t tenantController) checkCreate(ctx context.Context, p *controller.Proposal) error {

@@ -15,6 +15,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/alerting/checks"
+	"banyan/server/internal/alerting/oncall"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
@@ -46,6 +47,10 @@ type Config struct {
 // Service is the module.
 type Service struct {
 	Config
+	// OnCall and Console, which returns the address of this node's console, must be set before the node starts.
+	OnCall  *oncall.Service
+	Console func() string
+
 	wakePublisher, wakePlacer, wakeTrimmer, wakeRestorer, wakeProvisioner chan struct{}
 
 	placing sync.Mutex // keeps placement and new users from overtaking the deletion of a tenant
@@ -53,16 +58,19 @@ type Service struct {
 	admitting sync.Mutex // held while a tenant's worker is chosen and checked
 	linking   sync.Mutex // held while the links and contexts of probes change
 
-	mu       sync.Mutex // guards the rest, and the accounts' fields
-	accounts map[model.Path]*account
-	deleted  map[model.Path]bool      // tenants whose history is still to be deleted
-	admitted map[model.Path]placement // placements whose commits are not in the tree yet
+	mu          sync.Mutex // guards the rest, and the accounts' fields
+	userChanges uint64     // counts the commits that concern users
+	accounts    map[model.Path]*account
+	deleted     map[model.Path]bool      // tenants whose history is still to be deleted
+	admitted    map[model.Path]placement // placements whose commits are not in the tree yet
 }
 
 // account holds the usage and the runtime state of a tenant.
 type account struct {
 	id      model.ContextID
 	problem string // why its settings could not be applied at its worker
+
+	contacts contactsVersion
 
 	counted   bool   // usage is up to date, except for mounted contexts
 	mounted   bool   // the tenant has probes, whose contexts change without a commit
@@ -98,7 +106,7 @@ func (s *Service) Module() controller.Module {
 	return controller.Module{
 		Name: "tenants",
 		Kinds: []controller.Declaration{
-			{Schema: tenantSchema, Kind: controller.Kind{Controller: tenantController{Service: s}, Folder: isolation.Root}},
+			{Schema: tenantSchema, Kind: controller.Kind{Controller: tenantController{Service: s}, Folder: isolation.Root, Implied: isCopyOfContacts}},
 			{Schema: usersSchema, Kind: controller.Kind{Controller: usersController{Service: s}, Fixed: true, Confidential: true, Shows: map[string]bool{functionList: true}}},
 			{Schema: probeSchema, Kind: controller.Kind{Controller: probeController{Service: s}, Folder: model.MustPath("/" + isolation.FolderProbes), Confidential: true}},
 		},
@@ -149,6 +157,7 @@ func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
 			controller.Signal(s.wakeRestorer)
 		}
 		s.invalidateUsage(gone.Path)
+		s.invalidateContacts(gone.Path)
 	}
 	for i := range changed {
 		c := &changed[i]
@@ -164,6 +173,7 @@ func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
 			controller.Signal(s.wakePublisher)
 		}
 		s.invalidateUsage(c.Path)
+		s.invalidateContacts(c.Path)
 	}
 	if tenants {
 		controller.Signal(s.wakePublisher)

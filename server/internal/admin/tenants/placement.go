@@ -109,6 +109,7 @@ func (s *Service) syncRequests(tenant *tree.Context) (requests []router.Request)
 	for _, setting := range tenantSchema.Settings {
 		switch wanted := tenant.SettingNamed(setting.Name); {
 		case setting.Name == isolation.SettingWorker, setting.Name == settingReserveWorker, setting.Name == isolation.SettingAllowStatusPage:
+		case isContactSetting(setting.Name): // see sendContacts
 		case setting.Name == isolation.SettingMaxProbes && !knowsProbes && wanted.Equal(setting.Default):
 		case !there || placed.Schema.Kind != isolation.Kind:
 			create.Arguments = append(create.Arguments, model.Argument{Name: setting.Name, Value: wanted})
@@ -122,6 +123,12 @@ func (s *Service) syncRequests(tenant *tree.Context) (requests []router.Request)
 	return requests
 }
 
+// isBehind reports whether a tenant's worker lacks a change.
+func (s *Service) isBehind(tenant *tree.Context) bool {
+	_, stale := s.staleContacts(tenant)
+	return stale || len(s.syncRequests(tenant)) > 0
+}
+
 // placeAll brings the workers up to date. It never removes a tenant from one: a front node that was
 // restored from an old backup would delete the newer tenants.
 func (s *Service) placeAll(ctx context.Context) {
@@ -129,7 +136,7 @@ func (s *Service) placeAll(ctx context.Context) {
 	s.eachTenant(func(tenant *tree.Context, a *account) {
 		worker := tenant.SettingNamed(isolation.SettingWorker).Text()
 		problem := ""
-		if len(s.syncRequests(tenant)) > 0 {
+		if s.isBehind(tenant) {
 			if slow[worker] || !s.reachable(worker) || ctx.Err() != nil {
 				return
 			}
@@ -164,6 +171,6 @@ func (s *Service) place(ctx context.Context, path model.Path) error {
 	if !s.await(ctx, func() bool { return len(s.syncRequests(&tenant)) == 0 }) {
 		return model.Errorf(model.KindTimeout, "the worker does not show the tenant; it must export its whole tree")
 	}
-	controller.Signal(s.wakePublisher)
-	return nil
+	defer controller.Signal(s.wakePublisher)
+	return s.sendContacts(ctx, &tenant)
 }

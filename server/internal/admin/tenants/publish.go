@@ -79,7 +79,7 @@ func (s *Service) stateOf(tenant *tree.Context, a *account) (state, detail strin
 	case worker == "":
 	case !s.reachable(worker):
 		return stateStale, "the worker " + worker + " is unreachable"
-	case len(s.syncRequests(tenant)) == 0:
+	case !s.isBehind(tenant):
 	case problem != "":
 		return stateFailing, problem
 	default:

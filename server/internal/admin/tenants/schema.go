@@ -1,6 +1,7 @@
 package tenants
 
 import (
+	"slices"
 	"time"
 
 	"banyan/model"
@@ -74,8 +75,10 @@ var tenantSchema = model.Schema{
 		{Setting: "max_probes", Basic: true},
 		{Setting: "allow_status_page", Basic: true},
 		{Setting: "max_storage", Unit: "bytes"},
+		{Setting: isolation.SettingContacts, Internal: true},
+		{Setting: isolation.SettingContactsVersion, Internal: true},
 	},
-	Settings: []model.Setting{
+	Settings: slices.Concat([]model.Setting{
 		model.Option(isolation.SettingAllow, model.Plain, model.String(""), "Addresses that its devices and channels may reach, like 10.1.0.0/16, 192.0.2.7:502, public:443. Empty allows none."),
 		model.Option(settingMaxDevices, model.Plain, model.Int64(100), "Maximum number of devices."),
 		model.Option(settingMaxEvents, model.Plain, model.Int64(6000), "Maximum number of events per minute. An event counts once per KiB of its size, rounded up."),
@@ -87,7 +90,7 @@ var tenantSchema = model.Schema{
 		model.Option(settingReserveWorker, model.Plain, model.Bool(false), "Whether its worker is reserved for it, and runs no other tenant."),
 		model.Option(isolation.SettingMaxProbes, model.Plain, model.Int64(10), "Maximum number of probes, including invited ones."),
 		model.Option(isolation.SettingAllowStatusPage, model.Risk, model.Bool(false), "Whether its administrators may publish a status page. Turning it off takes the page offline.").ForAdministrators(),
-	},
+	}, contactSettings),
 	Variables: []model.Variable{
 		variableState:    {Name: "state", Type: model.TypeString, Description: "ok, starting, stale (its worker is unreachable) or failing."},
 		variableDetail:   {Name: "detail", Type: model.TypeString, Description: "The reason, if the state is not ok."},

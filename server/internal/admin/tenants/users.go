@@ -74,7 +74,11 @@ func (u usersController) Call(ctx context.Context, at *tree.Context, function st
 	}
 	path := model.MustPath(controller.UsersPath.String() + "/" + prefix + name)
 	if function == functionAdd {
-		return u.addUser(ctx, &tenant, path, given.Text("right", "view"), by)
+		results, err := u.addUser(ctx, &tenant, path, given.Text("right", "view"), by)
+		if err == nil && u.reachable(tenant.SettingNamed(isolation.SettingWorker).Text()) {
+			_ = u.sendContacts(ctx, &tenant) // so that a rota can name the user at once; placeAll retries, and reports a failure
+		}
+		return results, err
 	}
 	user, there := u.Tree.Lookup(path)
 	if !there || !belongs(&user, &tenant) {

@@ -42,7 +42,7 @@ func (c channels) Check(ctx context.Context, p *controller.Proposal) error {
 	if err := c.service.signRemote(p); err != nil {
 		return err
 	}
-	if err := checkPersonal(p); err != nil {
+	if err := c.service.checkPersonal(p); err != nil {
 		return err
 	}
 	get, err := c.service.proposed(ctx, p)
@@ -97,7 +97,7 @@ func (s *Service) test(ctx context.Context, at *tree.Context, by access.Principa
 	}
 	if ch.onlyPersonal {
 		address := ch.addressOf(by.Chain.Person.Name)
-		if address == "" || by.Link != "" {
+		if address == "" || by.Link != "" && !s.inTenant(at.Path) {
 			return nil, invalid.Input("set it with `banyan oncall contact` on the channel's node", "the test goes to your own %s address, and you have none", ch.medium)
 		}
 		ch = ch.to(address)
@@ -239,13 +239,13 @@ func (c routes) Check(_ context.Context, p *controller.Proposal) error {
 			continue
 		}
 		path, places := rota.SplitTarget(use.channel)
-		if places > 0 && (use.setting != settingEscalate || !isRota(path)) {
+		if places > 0 && (use.setting != settingEscalate || !oncall.IsRota(path)) {
 			return invalid.Setting(use.setting, "write it like escalate='15m /rotas/ops:next'", "only a step of escalate can name the next user, and only of a rota")
 		}
 		if places > 0 && !c.service.cfg.Releases.AllRun(releases.Format7) {
 			return invalid.Setting(use.setting, "finish the upgrade first", "an older release would not notify the next user of a rota")
 		}
-		if err := checkChannel(p, targetRef{use.setting, path}, isTarget); err != nil {
+		if err := c.service.checkChannel(p, targetRef{use.setting, path}, isTarget); err != nil {
 			return err
 		}
 	}
@@ -259,23 +259,28 @@ func isTarget(kind string) bool {
 
 // checkChannel refuses a target that does not exist on this node, has the wrong kind, or may not be
 // operated by the caller.
-func checkChannel(p *controller.Proposal, use targetRef, accepts func(kind string) bool) error {
+func (s *Service) checkChannel(p *controller.Proposal, use targetRef, accepts func(kind string) bool) error {
 	path, err := model.ParsePath(use.channel)
 	if err != nil || path.String() != use.channel {
 		return invalid.Setting(use.setting, "write the channel's full path, like /channels/ops", "%.80q is not a path", use.channel)
 	}
 	c, there := p.Tree.Lookup(path)
+	if !there && s.isTenantUser(path) { // it takes the rights on a rota, since a worker's export hides users
+		c, there = tree.Context{Schema: s.cfg.Kinds[oncall.Kind].Schema}, true
+	}
 	var decision access.Decision
 	if there {
 		decision = p.Rights.Decide(access.Question{Principal: p.By, Entity: access.Entity{Path: path, Kind: c.Schema.Kind}, Need: model.RightOperate})
 	}
 	switch {
-	case !decision.Visible && (path.Parent() == oncall.Folder || path.Parent() == controller.UsersPath):
+	case !decision.Visible && (oncall.IsRota(use.channel) || oncall.IsUser(use.channel)):
 		return invalid.Setting(use.setting, "create it first", "there is no rota or user %s", path)
 	case !decision.Visible:
 		return invalid.Setting(use.setting, isolation.ChannelRemedy(p.Tree, p.Path), "there is no channel %s", path)
 	case !accepts(c.Schema.Kind):
 		return invalid.Setting(use.setting, "name a context of kind webhook, email, xmpp or alertmanager; a route also takes a rota or a user", "%s is of kind %s", path, c.Schema.Kind)
+	case oncall.IsTarget(c.Schema.Kind) && !samePlace(p.Path.String(), use.channel):
+		return invalid.Setting(use.setting, "create the route in the tenant", problemOtherPlace)
 	case !controller.Own(&c):
 		return invalid.Setting(use.setting, "create a channel on this node, or create the route on that node", "%s belongs to another node", path)
 	}

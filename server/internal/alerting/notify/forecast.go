@@ -214,7 +214,7 @@ func (f *Forecast) prospectOf(r *route, st stage, a *alerts.Alert) Prospect {
 		p.Hidden = true
 	case personal:
 		p.User = user
-		p.Problem = f.refusalOf(user)
+		p.Problem = f.refusalOf(st.target, user)
 	case state != "" || !isChannel:
 		p.Problem = cmp.Or(state, stateMissing)
 	case remote != nil && !alerts.Visible(remote.decider, remote.who, a):
@@ -226,8 +226,8 @@ func (f *Forecast) prospectOf(r *route, st stage, a *alerts.Alert) Prospect {
 }
 
 // refusalOf says why a user cannot be reached, or is empty if one of their addresses works.
-func (f *Forecast) refusalOf(user string) (problem string) {
-	for _, channel := range f.service.cfg.OnCall.Channels(user) {
+func (f *Forecast) refusalOf(target, user string) (problem string) {
+	for _, channel := range f.service.cfg.OnCall.DirectoryOf(target).Channels(user) {
 		if problem = f.refusing[laneKey{channel, user}]; problem == "" {
 			break
 		}

@@ -11,9 +11,11 @@ import (
 	"banyan/access"
 	"banyan/internal/backoff"
 	"banyan/internal/invalid"
+	"banyan/internal/net/egress"
 	"banyan/model"
 	"banyan/server/internal/alerting/notify/transport"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/runas"
 	"banyan/tree"
 )
@@ -31,7 +33,7 @@ var heartbeatSchema = model.Schema{
 	Kind: KindHeartbeat, Description: "Calls an outside service regularly while this node can raise and deliver alerts. That service alarms when the calls stop.",
 	Traits: model.Traits{
 		Status: model.ByServiceState, Sends: model.SendsNotifications, Stops: stopsNotifications,
-		Tenants: model.Refused, Displays: model.ShowsState, Undo: model.Allowed, Watches: true, Addressed: true,
+		Tenants: model.Allowed, Displays: model.ShowsState, Undo: model.Allowed, Watches: true, Addressed: true,
 	},
 	Form: heartbeatForm,
 	Settings: []model.Setting{
@@ -56,7 +58,8 @@ var heartbeatSchema = model.Schema{
 // heartbeat is the validated settings of a heartbeat.
 type heartbeat struct {
 	*transport.Endpoint
-	limits           channel // its timeout and secrets
+	path             model.Path
+	limits           channel // its timeout, secrets and allow-list
 	interval         time.Duration
 	channels, routes []string
 }
@@ -98,9 +101,12 @@ func (c heartbeats) Check(ctx context.Context, p *controller.Proposal) error {
 	if err != nil {
 		return err
 	}
+	if err := c.service.admitHeartbeat(p, h); err != nil {
+		return err
+	}
 	if _, given := p.Given(settingChannel); given {
 		for _, path := range h.channels {
-			if err := checkChannel(p, targetRef{settingChannel, path}, isChannel); err != nil {
+			if err := c.service.checkChannel(p, targetRef{settingChannel, path}, isChannel); err != nil {
 				return err
 			}
 		}
@@ -207,6 +213,10 @@ func (s *Service) sendHeartbeat(ctx context.Context, c *tree.Context) error {
 	h, err := newHeartbeat(get)
 	if err != nil {
 		return err
+	}
+	h.path = c.Path
+	if s.inTenant(c.Path) {
+		h.limits.allowed = func() *egress.List { return isolation.Egress(s.cfg.Tree, c.Path) }
 	}
 	needed, err := s.checkAlarmPath(ctx, h)
 	if err == nil {

@@ -11,6 +11,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/alerting/notify/paging"
+	"banyan/server/internal/alerting/oncall"
 )
 
 // receivers are the channels, rotas and users that a heartbeat depends on, by path. One channel of
@@ -86,7 +87,7 @@ func (d *dispatcher) checkRoutesTo(h *heartbeat, now time.Time) (dead error) {
 	byPath := func(a, b *activeRoute) int { return a.context.Path.Compare(b.context.Path) }
 	for _, r := range slices.SortedFunc(maps.Values(d.routes), byPath) {
 		related := r.route != nil && slices.ContainsFunc(r.route.targetRefs(), func(u targetRef) bool { return served(u.channel) })
-		if !related || d.inTenant(r.context.Path) {
+		if !related || !samePlace(h.path.String(), r.context.Path.String()) {
 			continue
 		}
 		if err := d.checkSteps(r, served, now); err != nil {
@@ -131,7 +132,7 @@ func (d *dispatcher) checkSteps(r *activeRoute, counts func(target string) bool,
 			user, gap := d.cfg.OnCall.Who(target, now)
 			switch {
 			case !counts(target), gap != "", reached(target):
-			case user != "" && isRota(target):
+			case user != "" && oncall.IsRota(target):
 				return fmt.Errorf("messages to %s, who is on call for %s, are failing", user, target)
 			case !slices.ContainsFunc(step, reached):
 				return fmt.Errorf("the route %s reaches nobody at %s", r.context.Path, strings.Join(step, ", "))
@@ -168,7 +169,7 @@ func (d *dispatcher) channelsFor(target string, now time.Time) (ways []*channel)
 	}
 
 	user, _ := d.cfg.OnCall.Who(target, now)
-	for _, path := range d.cfg.OnCall.Channels(user) {
+	for _, path := range d.cfg.OnCall.DirectoryOf(target).Channels(user) {
 		if l := d.queue.lanes[path]; l != nil && l.channel != nil && l.reaches(userMark+user) {
 			ways = append(ways, l.channel)
 		}

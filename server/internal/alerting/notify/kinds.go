@@ -113,7 +113,7 @@ func channelSchema(kind, description string, usesEgress bool, form model.Form, o
 		Kind: kind, Description: description, Form: slices.Concat(form, channelForm),
 		Settings: slices.Concat(own, []model.Setting{
 			address(transport.SettingCA, "", "Certificates to trust instead of the system's, as PEM."),
-			address(message.SettingConsoleURL, "", "The console's address in links, like https://banyan.example.com. Empty is this node's; none leaves links out."),
+			address(message.SettingConsoleURL, "", "The console's address in links, like https://banyan.example.com. Empty is this node's, or the tenant's; none leaves links out."),
 			model.Option(settingEnabled, model.Plain, model.Bool(true), "If false, notifications fail at once and go to the route's fallback channel."),
 			model.Option(settingTimeout, model.Plain, model.Duration(10*time.Second), "How long one attempt may take, 100ms to 5m."),
 			model.Option(settingRetryFor, model.Retention, model.Duration(24*time.Hour), "How long a notification is retried, 1s to 720h."),

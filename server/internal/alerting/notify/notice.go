@@ -10,6 +10,7 @@ import (
 	"banyan/server/internal/alerting/notify/message"
 	"banyan/server/internal/alerting/notify/paging"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/subjects"
 )
 
@@ -29,11 +30,16 @@ func NoticeID(key string) string { return message.NoticePrefix + key }
 func isNotice(id string) bool { return strings.HasPrefix(id, message.NoticePrefix) }
 
 // Tell queues a notice for each of the user's addresses, and saves the queue. It does nothing for a name
-// that is no user's.
+// that is no user's. A tenant's user gets it through the tenant's channels, if it is about that tenant.
 func (s *Service) Tell(ctx context.Context, n Notice) error {
 	path, _ := controller.UsersPath.Child(n.User) // the root if it is no name
 	user, there := s.cfg.Tree.Lookup(path)
-	if !there || user.Schema.Kind != controller.KindUser {
+	if tenant, inside := isolation.Above(s.cfg.Tree, n.About); inside {
+		if own, _ := tenant.Path.Join(path); s.isTenantUser(own) {
+			path, user, there = own, tenant, true
+		}
+	}
+	if !there || user.Schema.Kind != controller.KindUser && user.Schema.Kind != isolation.Kind {
 		return nil
 	}
 
@@ -45,6 +51,7 @@ func (s *Service) Tell(ctx context.Context, n Notice) error {
 	if about, there := s.cfg.Tree.Lookup(n.About); there && !controller.Own(&about) {
 		a.Node = subjects.OwnerOf(&about).Name
 	}
+	s.nameTenant(&a, n.About)
 
 	return s.inLoop(ctx, func(d *dispatcher) {
 		if to := d.recipient(nil, path.String(), &a, now); to.User != "" {
@@ -60,7 +67,7 @@ func (s *Service) Tell(ctx context.Context, n Notice) error {
 // that is a user of this node who may view the alert, and can be reached.
 func (s *Service) TellAssignee(ctx context.Context, full *alerts.Alert, user, text string) (told bool, err error) {
 	path, _ := controller.UsersPath.Child(user) // the root if it is no name
-	r, now := s.userAsReader(user), s.cfg.Now()
+	r, now := s.userAsReader(path.String(), user), s.cfg.Now()
 	if reached, _ := s.cfg.OnCall.Who(path.String(), now); reached == "" || !alerts.Visible(r.decider, r.who, full) {
 		return false, nil
 	}

@@ -90,6 +90,8 @@ func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
 		Reason: clip(a.UnknownReason, maxMessageBytes), Tags: tags.NewNodeReader(s.cfg.Tree).At(a.Path),
 	}
 
+	s.nameTenant(&o.Alert, a.Path)
+
 	if !a.Active || closed {
 		o.Alert.Reason = a.EndReason
 		o.Alert.Unknown = false
@@ -204,12 +206,8 @@ func outageSiteOf(a *alerts.Alert) model.Path {
 	return a.Root
 }
 
-// siteOf names the site that an alert is about: by its tenant, by the label of its node, or else by its name.
+// siteOf names the site that an alert is about: by the label of its node, or else by its name.
 func (s *Service) siteOf(a *alerts.Alert) string {
-	if tenant := outageSiteOf(a); tenant != a.Root {
-		return tenant.Base()
-	}
-
 	name, root := a.Node, a.Root
 	if c, there := s.cfg.Tree.Lookup(a.Path); there && len(c.Route) > len(a.Via) { // a definition on mounted variables
 		name = c.Route[len(c.Route)-1].Name

@@ -12,6 +12,7 @@ import (
 	"banyan/server/internal/core/auth/contact"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/core/releases"
 )
 
 // Each user has a separate lane at a personal channel, and so separate digests, retries and rate
@@ -54,13 +55,18 @@ func newChannel(kind string, get settings) (*channel, error) {
 
 // checkPersonal restricts who may set where a personal channel connects, since that server gets
 // every user's address and pages.
-func checkPersonal(p *controller.Proposal) error {
+func (s *Service) checkPersonal(p *controller.Proposal) error {
 	if !redirects(p) || !p.After(contact.SettingPersonal).Bool() {
 		return nil
 	}
 
-	if isolation.Root.Contains(p.Path) {
-		return invalid.Setting(contact.SettingPersonal, "", "a tenant's channel cannot deliver to users")
+	switch _, inTenant := isolation.Above(p.Tree, p.Path); {
+	case inTenant && !s.cfg.Releases.AllRun(releases.Format7):
+		return invalid.Setting(contact.SettingPersonal, "finish the upgrade first", "an older release would send the node's notifications through a tenant's channel")
+	case inTenant: // it gets only the tenant's users, whom its administrators manage
+		return nil
+	case isolation.Root.Contains(p.Path):
+		return invalid.Setting(contact.SettingPersonal, "", "a channel below %s delivers only to the users of its tenant", isolation.Root)
 	}
 	users := access.Entity{Path: controller.UsersPath, Kind: controller.KindFolder}
 	if !p.Rights.Decide(access.Question{Principal: p.By, Entity: users, Need: model.RightAdminister}).Allowed {

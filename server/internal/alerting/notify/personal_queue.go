@@ -27,9 +27,9 @@ func (d *dispatcher) applyRecipientRules(l *lane, now time.Time) {
 
 	if decider := d.cfg.Router.Decider(); decider != l.decider {
 		l.decider = decider
-		d.applyRights(l, d.userAsReader(l.user), mayNotView(l.user), now)
+		d.applyRights(l, d.userAsReader(l.path, l.user), mayNotView(l.user), now)
 	}
-	if l.inQuietHours = d.cfg.OnCall.Resting(l.user, now); l.inQuietHours {
+	if l.inQuietHours = d.cfg.OnCall.DirectoryOf(l.path).Resting(l.user, now); l.inQuietHours {
 		d.queue.hold(l, now)
 	} else {
 		d.queue.release(l, d.isActive, now)

@@ -22,7 +22,7 @@ func mayNotView(user string) string { return user + " may not view the alert" }
 // does not count as a failure.
 const problemHasCause = "it was sent the root cause"
 
-func isRota(target string) bool { return rota.PathOf(target).Parent() == oncall.Folder }
+const problemOtherPlace = "only a tenant's own routes can notify its rotas and users"
 
 // recipient resolves a route's target to a channel or a user. r may be nil if the route was
 // removed.
@@ -42,8 +42,11 @@ func (d *dispatcher) recipient(r *activeRoute, target string, a *Alert, now time
 		return d.unlessSentCause(r, to, a)
 	}
 
+	if hasRoute && d.cfg.OnCall.StandsForUser(target) && !samePlace(r.route.path, rota.PathOf(target).String()) {
+		return paging.Recipient{Target: target, Problem: problemOtherPlace}
+	}
 	to.User, to.Problem = d.cfg.OnCall.Who(target, now)
-	if to.User == "" || d.mayView(d.userAsReader(to.User), a, r.hasNotified(to, a.ID)) {
+	if to.User == "" || d.mayView(d.userAsReader(target, to.User), a, r.hasNotified(to, a.ID)) {
 		return d.unlessSentCause(r, to, a)
 	}
 	if r != nil && d.routeAt(a.Path) == nil { // or the alert about a failing route would keep it failing
@@ -74,7 +77,12 @@ func (r *activeRoute) hasNotified(to paging.Recipient, id string) bool {
 	return e != nil && slices.Contains(e.Sent.Channels, to.String())
 }
 
-func (s *Service) userAsReader(user string) reader {
+// userAsReader returns the rights of a user whom a target or a channel reaches. A tenant's user gets all
+// that the tenant's routes send, so the result is a reader without an authorizer, whom nothing limits.
+func (s *Service) userAsReader(target, user string) reader {
+	if s.cfg.OnCall.DirectoryOf(target).OfTenant() {
+		return reader{}
+	}
 	return reader{s.cfg.Router.Decider(), auth.Principal(user, s.cfg.Name)}
 }
 
@@ -82,6 +90,9 @@ func (s *Service) userAsReader(user string) reader {
 // paths are known. They suffice only if the reader was allowed to see it earlier (admitted), or
 // sees all alerts of its definition.
 func (d *dispatcher) mayView(r reader, a *Alert, admitted bool) bool {
+	if r.decider == nil {
+		return true
+	}
 	if isNotice(a.ID) && a.NoticeOf == "" {
 		return d.mayViewNotice(r, a)
 	}
@@ -155,20 +166,20 @@ func (d *dispatcher) send(next delivery, now time.Time) {
 
 // sendToUser queues a copy for each of a user's addresses.
 func (d *dispatcher) sendToUser(next delivery, to paging.Recipient, now time.Time) {
-	channels := d.cfg.OnCall.Channels(to.User)
+	channels := d.cfg.OnCall.DirectoryOf(to.Target).Channels(to.User)
 	if len(channels) == 0 {
 		d.queue.fail(next, to.User+" can no longer be reached", now)
 		return
 	}
 
-	hidden := d.hiddenFrom(d.userAsReader(to.User), &next)
+	hidden := d.hiddenFrom(d.userAsReader(to.Target, to.User), &next)
 	d.queue.fail(*next.narrowed(hidden), mayNotView(to.User), now)
 	own := *next.narrowed(func(id string) bool { return !hidden(id) })
-	d.redact(&own, d.userAsReader(to.User))
+	d.redact(&own, d.userAsReader(to.Target, to.User))
 
 	own.ID = derivedID(own.ID, to.User)
 	own.Recipient = userMark + to.User
-	if isRota(to.Target) {
+	if oncall.IsRota(to.Target) {
 		own.Rota = to.Target
 	}
 	for _, own.Channel = range channels {
@@ -188,6 +199,9 @@ func (d *dispatcher) hiddenFrom(r reader, pending *delivery) func(id string) boo
 // redact removes what a notification says about other contexts, unless the reader may see them.
 func (d *dispatcher) redact(own *delivery, r reader) {
 	decider, who := r.decider, r.who
+	if decider == nil {
+		return
+	}
 	for i := range own.Alerts {
 		d.background.Redact(&own.Alerts[i], background.Reader{Decider: decider, Who: who})
 	}
@@ -252,12 +266,13 @@ func (d *dispatcher) targetProblem(target string, now time.Time) string {
 
 // prospect says what would become of an alert that is sent to a rota or a user at a time.
 func (s *Service) prospect(target string, supposed *alerts.Alert, at time.Time) string {
+	users := s.cfg.OnCall.DirectoryOf(target)
 	switch user, problem := s.cfg.OnCall.Who(target, at); {
 	case user == "":
 		return problem
-	case !alerts.Visible(s.cfg.Router.Decider(), auth.Principal(user, s.cfg.Name), supposed):
+	case !users.OfTenant() && !alerts.Visible(s.cfg.Router.Decider(), auth.Principal(user, s.cfg.Name), supposed):
 		return mayNotView(user)
-	case s.cfg.OnCall.Resting(user, at):
+	case users.Resting(user, at):
 		return prospectWaits + user
 	default:
 		return prospectNotifies + user
@@ -265,4 +280,6 @@ func (s *Service) prospect(target string, supposed *alerts.Alert, at time.Time) 
 }
 
 // Reaches reports whether a user can be sent a message.
-func (s *Service) Reaches(user string) bool { return len(s.cfg.OnCall.Channels(user)) > 0 }
+func (s *Service) Reaches(user string) bool {
+	return len(s.cfg.OnCall.DirectoryOf("/").Channels(user)) > 0
+}

@@ -172,7 +172,7 @@ func (s *Service) stageState(r *route, st stage, a *alerts.Alert, by access.Prin
 	switch {
 	case !s.cfg.Router.Decider().Decide(access.Question{Principal: by, Entity: entity, Need: model.RightView}).Allowed:
 		return "", false
-	case !there:
+	case !there && !s.isTenantUser(path):
 		return stateMissing, true
 	case s.stopped(r, st.target):
 		return stateStopped, true

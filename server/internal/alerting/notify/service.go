@@ -162,11 +162,14 @@ func (s *Service) channelOf(ctx context.Context, c *tree.Context) (*channel, err
 			ch.allowed = s.otherHosts
 			ch.wording.OwnConsole = func() string { return ifReachable(s.ConsoleURL()) }
 		}
-		ch.addressOf = func(user string) string { return s.cfg.OnCall.Address(user, ch.medium) }
-		ch.zoneOf = s.cfg.OnCall.Zone
+		users := s.cfg.OnCall.DirectoryOf(c.Path.String())
+		ch.addressOf = func(user string) string { return users.Address(user, ch.medium) }
+		ch.zoneOf = users.Zone
 	}
 	if path := c.Path; err == nil && s.inTenant(path) {
 		ch.allowed = func() *egress.List { return isolation.Egress(s.cfg.Tree, path) }
+		ch.wording.OwnConsole = func() string { return s.ConsoleOf(path) }
+		ch.wording.Home, _ = isolation.PlaceOf(path)
 	}
 	return ch, err
 }

@@ -55,5 +55,5 @@ func (d *dispatcher) unreached(to paging.Recipient, alert string) bool {
 	case to.IsChannel():
 		return d.stranded[stranded{to.Target, "", alert}]
 	}
-	return !slices.ContainsFunc(d.cfg.OnCall.Channels(to.User), func(channel string) bool { return !d.stranded[stranded{channel, to.User, alert}] })
+	return !slices.ContainsFunc(d.cfg.OnCall.DirectoryOf(to.Target).Channels(to.User), func(channel string) bool { return !d.stranded[stranded{channel, to.User, alert}] })
 }

@@ -16,6 +16,7 @@ import (
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/auth/contact"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -82,6 +83,12 @@ func (s *Service) accountOf(r *http.Request) (tree.Context, error) {
 
 	decider := s.cfg.Router.Decider()
 	question := access.Question{Principal: who, Entity: access.Entity{Path: user.Path, Kind: controller.KindUser}, Need: model.RightAdminister}
+	if there && !decider.Decide(question).Allowed {
+		if tenant, belongs := s.tenantOfUser(&user); belongs {
+			users, _ := tenant.Path.Join(controller.UsersPath) // three short segments always fit
+			question.Entity = access.Entity{Path: users, Kind: isolation.KindUsers}
+		}
+	}
 	if !there || !decider.Decide(question).Allowed {
 		return user, model.Errorf(model.KindDenied, "there is no user %.64q whom you may administer", name)
 	}
@@ -109,14 +116,18 @@ func (s *Service) showContact(r *http.Request, user *tree.Context) (any, error) 
 		return nil, err
 	}
 
+	name := user.Path.Base()
+	d := s.directoryAt(user.Path)
+	if tenant, belongs := s.tenantOfUser(user); belongs {
+		d = s.directoryAt(tenant.Path)
+	}
+
 	served := []contact.Medium{}
-	for _, c := range s.personalChannels() {
+	for _, c := range d.personalChannels() {
 		served = append(served, c.medium)
 	}
 	slices.Sort(served)
-
-	name := user.Path.Base()
-	return map[string]any{"user": name, "settings": texts, "served": slices.Compact(served), "problem": s.problemOf(name)}, nil
+	return map[string]any{"user": name, "settings": texts, "served": slices.Compact(served), "problem": d.problemOf(name)}, nil
 }
 
 // changeContact sets what the body names. An empty text removes a setting.

@@ -103,7 +103,7 @@ func (s *Service) schedule(ctx context.Context, path model.Path, r *rota.Rota, g
 		if isOver := !shift.Until.After(s.cfg.Now()); isOver && shift.User != "" { // the user's account says nothing about then
 			add(shift, "")
 		} else {
-			add(shift, s.problemOf(shift.User))
+			add(shift, s.directoryAt(path).problemOf(shift.User))
 		}
 	}
 	return []model.Argument{
@@ -118,8 +118,8 @@ func (s *Service) addOverride(ctx context.Context, at *tree.Context, zone *time.
 	if o.User == "" {
 		return nil, invalid.Setting("user", "", "an override needs a user")
 	}
-	if problem := s.problemOf(o.User); problem != "" {
-		return nil, invalid.Setting("user", "name a user of the rota's own node who can be notified", "%.200s", problem)
+	if problem := s.directoryAt(at.Path).problemOf(o.User); problem != "" {
+		return nil, invalid.Setting("user", "name a user of the rota's own node or tenant who can be notified", "%.200s", problem)
 	}
 
 	var err error

@@ -53,7 +53,7 @@ var schema = model.Schema{
 	Kind: Kind, Description: "Says which user is on call when. A route that names it notifies that user.",
 	Traits: model.Traits{
 		Status: model.ByQuality, Sends: model.SendsNothing, Stops: "its notifications are no longer sent",
-		Tenants: model.Refused, Displays: model.ShowsAll, Undo: model.Allowed,
+		Tenants: model.Allowed, Displays: model.ShowsAll, Undo: model.Allowed,
 	},
 	Form: model.Form{
 		{Setting: "users", Basic: true, Kinds: []string{"user"}, Syntax: model.SyntaxName, List: true},
@@ -64,7 +64,7 @@ var schema = model.Schema{
 		{Setting: "overrides", Internal: true},
 	},
 	Settings: []model.Setting{
-		model.Option(settingUsers, model.Plain, model.String(""), "Users of this node in the order of their turns, separated by commas."),
+		model.Option(settingUsers, model.Plain, model.String(""), "Users of this node, or of the tenant, in the order of their turns, separated by commas."),
 		model.Option(settingShift, model.Plain, model.Duration(7*day), "How long a turn lasts by the local clock, 1h to 90d."),
 		model.Option(settingStart, model.Plain, model.String("2024-01-01 09:00"), "When the first user's first turn begins. It sets the time of handovers; the default is a Monday."),
 		model.Option(settingHours, model.Plain, model.String(""), "When these users are on call, like mon-fri 08:00-18:00. Empty is always."),

@@ -14,6 +14,7 @@ import (
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/auth/contact"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/router"
 	"banyan/tree"
 )
@@ -23,6 +24,8 @@ type Config struct {
 	controller.Env
 	Router   *router.Router
 	Policies *auth.Policies
+	// Belongs reports whether a user is a tenant's.
+	Belongs func(user, tenant *tree.Context) bool
 }
 
 // Service is the module, and the controller of rotas.
@@ -32,8 +35,9 @@ type Service struct {
 	wake    chan struct{}
 	changed atomic.Bool // a rota, user or channel has changed since the variables were computed
 
-	rotas cache[*rota.Rota]
-	cards cache[*contact.Card]
+	rotas  cache[*rota.Rota]
+	cards  cache[*contact.Card]
+	copies cache[map[string]member] // by tenant
 
 	mu       sync.Mutex // guards paths and channels
 	paths    map[model.ContextID]model.Path
@@ -47,7 +51,7 @@ type Service struct {
 
 // personalChannel is an enabled channel that delivers to users' addresses.
 type personalChannel struct {
-	path   string
+	path   model.Path
 	medium contact.Medium
 }
 
@@ -81,11 +85,13 @@ func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
 	touched := false
 	for i := range removed {
 		id, parent := removed[i].ID, removed[i].Path.Parent()
-		if _, carried := s.channels[id]; carried || parent == Folder || parent == controller.UsersPath {
+		hasUsers := parent == controller.UsersPath || parent == isolation.Root
+		if _, carried := s.channels[id]; carried || hasUsers || isIn(Folder, removed[i].Path) {
 			delete(s.paths, id)
 			delete(s.channels, id)
 			s.rotas.entries.Delete(id)
 			s.cards.entries.Delete(id)
+			s.copies.entries.Delete(id)
 			touched = true
 		}
 	}
@@ -95,7 +101,7 @@ func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
 			s.paths[c.ID] = c.Path
 		case c.Schema.SettingIndex(contact.SettingPersonal) >= 0:
 			s.noteChannel(c)
-		case c.Schema.Kind != controller.KindUser:
+		case c.Schema.Kind != controller.KindUser && c.Schema.Kind != isolation.Kind:
 			continue
 		}
 		touched = true
@@ -109,10 +115,14 @@ func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
 
 func (s *Service) noteChannel(c *tree.Context) {
 	delete(s.channels, c.ID)
-	medium := contact.MediumOf(c.Schema.Kind, c.SettingNamed("preset").Text())
-	if medium != "" && c.SettingNamed(contact.SettingPersonal).Bool() && c.SettingNamed("enabled").Bool() {
-		s.channels[c.ID] = personalChannel{c.Path.String(), medium}
+	if channel, is := asPersonal(c); is {
+		s.channels[c.ID] = channel
 	}
+}
+
+func asPersonal(c *tree.Context) (personalChannel, bool) {
+	medium := contact.MediumOf(c.Schema.Kind, c.SettingNamed("preset").Text())
+	return personalChannel{c.Path, medium}, medium != "" && c.SettingNamed(contact.SettingPersonal).Bool() && c.SettingNamed("enabled").Bool()
 }
 
 // ownRotas returns the rotas of this node.
@@ -129,10 +139,23 @@ func (s *Service) ownRotas() (all []tree.Context) {
 	return all
 }
 
-func (s *Service) personalChannels() []personalChannel {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.Collect(maps.Values(s.channels))
+// personalChannels returns those of the directory. For a tenant on a worker, the front node finds them in
+// its mirror.
+func (d Directory) personalChannels() (all []personalChannel) {
+	if tenant, there := isolation.At(d.cfg.Tree, d.home); there && isolation.Elsewhere(&tenant) != nil {
+		folder, _ := isolation.Home(d.home, tenant.SettingNamed(isolation.SettingWorker).Text()).Child("channels") // five short segments always fit
+		d.cfg.Tree.Walk(folder, nil, func(c *tree.Context) bool {
+			if channel, is := asPersonal(c); is {
+				all = append(all, channel)
+			}
+			return true
+		})
+		return all
+	}
+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.DeleteFunc(slices.Collect(maps.Values(d.channels)), func(c personalChannel) bool { return d.directoryAt(c.path) != d })
 }
 
 func (s *Service) rotaAt(c *tree.Context) (*rota.Rota, error) {

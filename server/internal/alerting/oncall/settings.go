@@ -15,6 +15,8 @@ import (
 	"banyan/server/internal/alerting/oncall/rota"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/core/releases"
 	"banyan/store"
 )
 
@@ -32,8 +34,12 @@ func (s *Service) Check(ctx context.Context, p *controller.Proposal) error {
 		p.Also = append(p.Also, store.DeleteRecord{Space: pastSpace, Key: p.Path.String()})
 		return nil
 	}
-	if p.Path.Parent() != Folder {
+	_, inTenant := isolation.Above(p.Tree, p.Path)
+	if isolation.Relative(p.Tree, p.Path).Parent() != Folder {
 		return controller.Misplaced(Kind, Folder)
+	}
+	if inTenant && !s.cfg.Releases.AllRun(releases.Format7) {
+		return invalid.Input("finish the upgrade first", "an older release would notify the node's users for a tenant's rota")
 	}
 	if _, given := p.Given(settingOverrides); given {
 		return invalid.Setting(settingOverrides, "call add_override or remove_override", "this setting is written by the node")
@@ -50,8 +56,14 @@ func (s *Service) Check(ctx context.Context, p *controller.Proposal) error {
 			setting = settingUsers
 		}
 		for _, name := range l.Users {
-			if _, there := userIn(p.Tree, name); !there && !slices.Contains(known, name) {
-				return invalid.Setting(setting, "name users of the rota's own node", "there is no user %.64q", name)
+			_, there := userIn(p.Tree, name)
+			remedy := "name users of the rota's own node"
+			if inTenant {
+				d := s.directoryAt(p.Path)
+				there, remedy = d.Has(name), "name users of the tenant, like "+d.home.Base()+".NAME"
+			}
+			if !there && !slices.Contains(known, name) {
+				return invalid.Setting(setting, remedy, "there is no user %.64q", name)
 			}
 		}
 	}

@@ -70,6 +70,7 @@ func (s *Service) statusOf(c *tree.Context, now time.Time) status {
 		return found
 	}
 
+	d := s.directoryAt(c.Path)
 	shifts := r.Shifts(now, now.Add(lookahead))
 	present := shifts[0]
 	if present.Until.Before(found.until) {
@@ -82,18 +83,18 @@ func (s *Service) statusOf(c *tree.Context, now time.Time) status {
 		until = instant(present.Until)
 	}
 	for _, later := range shifts[1:] {
-		if s.problemOf(later.User) != "" {
+		if d.problemOf(later.User) != "" {
 			nextGap = instant(later.From)
 			break
 		}
 	}
 
-	found.values = []model.Value{s.ifReachable(present.User), until, s.ifReachable(following.User), model.String(s.problemOf(present.User)), nextGap}
+	found.values = []model.Value{d.ifReachable(present.User), until, d.ifReachable(following.User), model.String(d.problemOf(present.User)), nextGap}
 	return found
 }
 
-func (s *Service) ifReachable(user string) model.Value {
-	if s.problemOf(user) != "" {
+func (d Directory) ifReachable(user string) model.Value {
+	if d.problemOf(user) != "" {
 		return model.String("")
 	}
 	return model.String(user)

@@ -33,6 +33,13 @@ const (
 	SettingAllowStatusPage = "allow_status_page"
 )
 
+// Settings of a tenant with which its worker notifies its users while the front node is unreachable.
+const (
+	SettingConsoleURL      = "console_url"
+	SettingContacts        = "contacts"
+	SettingContactsVersion = "contacts_version"
+)
+
 // Root is the parent of all tenants.
 var Root = model.MustPath("/tenants")
 

@@ -13,11 +13,20 @@ import (
 // tenant's home.
 func resolvePaths(p *controller.Proposal, declared *model.Schema, tenant *tree.Context) {
 	home := Home(tenant.Path, tenant.SettingNamed(SettingWorker).Text())
-	for i, s := range p.Settings {
-		if s.Value.Type() == model.TypeRef || namesContexts(declared, s.Name) {
-			p.Settings[i].Value = tenantpath.Resolve(s.Value, home)
+	p.Settings = resolved(p.Settings, declared, home, home)
+}
+
+// resolved returns settings whose references begin with the home at this node, and whose texts with that at their owner.
+func resolved(settings []model.Argument, declared *model.Schema, here, atOwner model.Path) []model.Argument {
+	settings = slices.Clone(settings)
+	for i, s := range settings {
+		if s.Value.Type() == model.TypeRef {
+			settings[i].Value = tenantpath.Resolve(s.Value, here)
+		} else if declared.SettingIndex(s.Name) >= 0 && namesContexts(declared, s.Name) {
+			settings[i].Value = tenantpath.Resolve(s.Value, atOwner)
 		}
 	}
+	return settings
 }
 
 // namesContexts reports whether a setting's text has paths: by its meaning, or because its form offers
@@ -28,9 +37,9 @@ func namesContexts(declared *model.Schema, setting string) bool {
 	return offersContexts || declared.Declared(setting).Means.Has(model.HoldsPaths)
 }
 
-// ResolveReferences is resolvePaths for the references in settings that are sent to a tenant's worker. A link
-// translates those, and would drop a relative one as being outside of the mount.
-func ResolveReferences(in controller.View, path model.Path, settings []model.Argument) []model.Argument {
+// ResolveForwarded is resolvePaths for settings that are sent to a tenant's worker, which may be too old to
+// resolve them. A link also translates references, and would drop a relative one as being outside of the mount.
+func ResolveForwarded(in controller.View, path model.Path, declared *model.Schema, settings []model.Argument) []model.Argument {
 	home, inside := tenantpath.HomeOf(path)
 	if !inside {
 		return settings
@@ -39,11 +48,6 @@ func ResolveReferences(in controller.View, path model.Path, settings []model.Arg
 		return settings
 	}
 
-	settings = slices.Clone(settings)
-	for i, s := range settings {
-		if s.Value.Type() == model.TypeRef {
-			settings[i].Value = tenantpath.Resolve(s.Value, home)
-		}
-	}
-	return settings
+	atWorker, _ := Root.Child(home.Base()) // it is the base of a path
+	return resolved(settings, declared, home, atWorker)
 }

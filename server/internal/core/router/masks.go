@@ -67,30 +67,31 @@ func isUnchanged(c *tree.Context, a *model.Argument) bool {
 }
 
 // unmaskForwarded applies unmasked to a request for another node. A mask is sent on only if it came from
-// there. An owner that masks nothing would store it. It also resolves the references that are relative
+// there. An owner that masks nothing would store it. It also resolves the paths that are relative
 // to a tenant's home.
 func (r *Router) unmaskForwarded(q *Request) (err error) {
-	resolve := func(op controller.Op, path model.Path, settings []model.Argument) ([]model.Argument, error) {
-		settings = isolation.ResolveReferences(r.tree, path, settings)
+	resolve := func(op controller.Op, path model.Path, kind string, settings []model.Argument) ([]model.Argument, error) {
+		var present *tree.Context
 		if c, there := r.tree.Lookup(path); there && op == controller.OpSet {
-			return unmasked(&c, settings)
+			present, kind = &c, c.Schema.Kind
 		}
-		return unmasked(nil, settings)
+		settings, err := unmasked(present, settings)
+		return isolation.ResolveForwarded(r.tree, path, r.Kinds.Declared(kind), settings), err
 	}
 
 	switch q.Op {
 	case controller.OpCreate:
-		q.Arguments, err = resolve(q.Op, q.Path, q.Arguments)
+		q.Arguments, err = resolve(q.Op, q.Path, q.Kind, q.Arguments)
 	case controller.OpSet:
 		var given []model.Argument
-		if given, err = resolve(q.Op, q.Path, []model.Argument{{Name: q.Name, Value: q.Value}}); err == nil {
+		if given, err = resolve(q.Op, q.Path, q.Kind, []model.Argument{{Name: q.Name, Value: q.Value}}); err == nil {
 			q.Value = given[0].Value
 		}
 	case controller.OpApply:
 		edits := slices.Clone(q.Edits)
 		for i := range edits {
 			e := &edits[i]
-			if e.Settings, err = resolve(e.Op, e.Path, e.Settings); err != nil {
+			if e.Settings, err = resolve(e.Op, e.Path, e.Kind, e.Settings); err != nil {
 				refusal, _ := errors.AsType[*model.Error](err)
 				refusal.Edit = i + 1
 				return refusal

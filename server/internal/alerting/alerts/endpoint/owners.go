@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"banyan/access"
+	"banyan/internal/text/tenantpath"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/alerting/alerts/index"
@@ -80,6 +81,9 @@ func (all owners) locate(e *apiv1.Event, a *index.Alert) {
 		return path
 	}
 	a.Node = cmp.Or(field(e, lifecycle.FieldNode), o.name)
+	if _, isProbe := tenantpath.HomeOf(o.root); isProbe { // its events have its own name, and its open alerts that of its link
+		a.Node = o.name
+	}
 	a.Path, a.Removed = all.subjects.Follow(o.root, here(lifecycle.FieldPath), field(e, subjects.FieldAnchor))
 	a.Definition, _ = model.ParsePath(e.GetPath())
 	switch named := field(e, lifecycle.FieldDefinition); {

@@ -126,7 +126,11 @@ func cardOf(n *Notification, a *Alert, event string, detailed bool) card {
 		add("Acknowledged", joined(": ", "by "+a.AcknowledgedBy, a.Comment))
 	}
 	add("Cause", cause)
-	add("Where", joined(", ", place(a), a.Path+" on "+a.Node))
+	where := a.Path
+	if n.home.IsRoot() { // which node runs a tenant is the provider's concern
+		where += " on " + a.Node
+	}
+	add("Where", joined(", ", place(a), where))
 	if !strings.Contains(cause, a.Address) {
 		add("Address", a.Address)
 	}

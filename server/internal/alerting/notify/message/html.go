@@ -40,9 +40,9 @@ func HTML(n *Notification) string {
 	page := struct {
 		*Notification
 		Sections []section
-	}{Notification: n}
+	}{Notification: n.local()}
 	if !n.custom {
-		page.Sections = sections(n.local())
+		page.Sections = sections(page.Notification)
 	}
 	var out strings.Builder
 	_ = mailTemplate.Execute(&out, page) // it is fixed, and a Builder does not fail

@@ -64,9 +64,10 @@ type Alert struct {
 	Settled       bool      `json:"settled,omitempty"` // it has stopped flapping
 
 	// Key is the same for all occurrences of an alert. Messages with one key must stay in order.
-	Key   string `json:"key,omitempty"`
-	Site  string `json:"site,omitempty"`  // the label of the site, or the owner's name
-	Label string `json:"label,omitempty"` // of the device or other context that it is about
+	Key    string `json:"key,omitempty"`
+	Site   string `json:"site,omitempty"`   // the label of the site, or the owner's name, after that of its tenant
+	Tenant string `json:"tenant,omitempty"` // the name of the tenant whose alert it is
+	Label  string `json:"label,omitempty"`  // of the device or other context that it is about
 
 	Current     string    `json:"current,omitempty"`   // the latest good value, when the notification was made
 	CurrentAt   time.Time `json:"current_at,omitzero"` // when that was; the queue sets it
@@ -151,6 +152,7 @@ type Notification struct {
 	Attempted  time.Time `json:"-"` // the time of this attempt
 
 	zone   *time.Location // of the times in its texts; nil is UTC
+	home   model.Path     // of the tenant whose channel sends it, or the root
 	custom bool           // its text is from a template
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"banyan/internal/invalid"
 	"banyan/internal/schedule"
+	"banyan/internal/text/tenantpath"
 	"banyan/model"
 )
 
@@ -33,6 +34,8 @@ type Wording struct {
 	OwnConsole func() string
 	// ReaderZone returns the time zone that the only reader has chosen, or nil. It may be nil.
 	ReaderZone func() *time.Location
+	// Home is that of the channel's tenant, to which paths in texts are relative. It is the root for other channels.
+	Home model.Path
 
 	title, text *template.Template // nil for the default
 	zone        *time.Location
@@ -54,11 +57,12 @@ func NewWording(get func(name string) model.Value) (w Wording, err error) {
 	if w.zone, err = schedule.ParseZone(cmp.Or(get(SettingTimezone).Text(), "UTC")); err != nil {
 		return w, invalid.In(SettingTimezone, err)
 	}
-	w.console, err = parseConsole(get(SettingConsoleURL).Text())
+	w.console, err = ParseConsole(get(SettingConsoleURL).Text())
 	return w, err
 }
 
-func parseConsole(text string) (string, error) {
+// ParseConsole validates the setting console_url, and returns it without a final slash.
+func ParseConsole(text string) (string, error) {
 	const hint = "write it like https://banyan.example.com, or none"
 	if text == "" || text == noConsole {
 		return text, nil
@@ -111,7 +115,12 @@ func (w Wording) RenderOrDefault(n *Notification) *Notification {
 // linked returns a copy of n with links. A link names the alert and grants nothing.
 func (w Wording) linked(n *Notification) *Notification {
 	linked, console := *n, w.console
-	linked.zone = w.zone
+	linked.zone, linked.home = w.zone, w.Home
+	linked.Alerts = slices.Clone(n.Alerts)
+	for i := range linked.Alerts {
+		a := &linked.Alerts[i]
+		a.Message, a.Reason = linked.shorten(a.Message), linked.shorten(a.Reason)
+	}
 	if w.ReaderZone != nil {
 		linked.zone = cmp.Or(w.ReaderZone(), w.zone)
 	}
@@ -121,7 +130,6 @@ func (w Wording) linked(n *Notification) *Notification {
 	if console == "" || console == noConsole {
 		return &linked
 	}
-	linked.Alerts = slices.Clone(n.Alerts)
 	linked.Link = console + "/#/alerts"
 	for i := range linked.Alerts {
 		if a := &linked.Alerts[i]; n.Event == EventTest {
@@ -138,13 +146,24 @@ func (w Wording) linked(n *Notification) *Notification {
 	return &linked
 }
 
-// local returns a copy of n with its times in the channel's zone.
+// shorten makes the paths in a text relative to the home of the channel's tenant.
+func (n *Notification) shorten(text string) string {
+	if n.home.IsRoot() {
+		return text
+	}
+	return tenantpath.Shorten(text, n.home)
+}
+
+// local returns a copy of n for people to read: with its times in the channel's zone, and its paths as
+// the channel's tenant sees them.
 func (n *Notification) local() *Notification {
 	local, zone := *n, cmp.Or(n.zone, time.UTC)
 	local.Time = n.Time.In(zone)
+	local.Route = n.shorten(n.Route)
 	local.Alerts = slices.Clone(n.Alerts)
 	for i := range local.Alerts {
 		a := &local.Alerts[i]
+		a.Path = n.shorten(a.Path)
 		a.Since = a.Since.In(zone)
 		a.Ended = a.Ended.In(zone)
 		a.Began = a.Began.In(zone)
@@ -152,6 +171,7 @@ func (n *Notification) local() *Notification {
 		a.Changes = slices.Clone(a.Changes)
 		for j := range a.Changes {
 			a.Changes[j].Time = a.Changes[j].Time.In(zone)
+			a.Changes[j].Path = n.shorten(a.Changes[j].Path)
 		}
 		a.CurrentAt = a.CurrentAt.In(zone)
 		a.FlappingSince = a.FlappingSince.In(zone)

@@ -137,7 +137,7 @@ func FuzzWording(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		var w Wording
 		w.text, _ = ParseTemplate(SettingText, text, EscapeNothing)
-		w.console, _ = parseConsole(text)
+		w.console, _ = ParseConsole(text)
 		n := w.RenderOrDefault(Example("a1", "hq", EventDigest, "critical", text, noon))
 		if link, err := url.Parse(n.Link); err != nil || link.User != nil || link.RawQuery != "" || strings.ContainsAny(n.Title, "\r\n") {
 			t.Errorf("the link is %q, and the title %q", n.Link, n.Title)

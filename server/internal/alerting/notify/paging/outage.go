@@ -205,6 +205,9 @@ func (o *outage) noteReturn(cause *Entry, r message.Return) {
 	r.Name = cmp.Or(cause.Alert.Label, path.Base(cause.Alert.Path))
 	r.Site = cause.Alert.Site
 	r.Link = cause.isLinkCause()
+	if r.Link && cause.Alert.Tenant != "" { // a link is named without its site
+		r.Name = r.Site + " / " + r.Name
+	}
 	r.Alert = cause.Alert.ID
 	r.Nested = !r.Link && slices.ContainsFunc(o.Covers, cause.isBehind)
 	if !r.Link {

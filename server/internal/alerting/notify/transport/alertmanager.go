@@ -94,7 +94,7 @@ func postable(n *message.Notification, now time.Time) []postableAlert {
 func annotations(n *message.Notification, a *message.Alert) map[string]string {
 	all := map[string]string{
 		"variable": a.Variable, "value": a.Value, "acknowledged_by": a.AcknowledgedBy, "reason": a.Reason,
-		"description": a.Description, "runbook_url": a.Runbook, "site": a.Site, "device": a.Label, "current": a.Current, "limit": a.Limit,
+		"description": a.Description, "runbook_url": a.Runbook, "site": a.Site, "tenant": a.Tenant, "device": a.Label, "current": a.Current, "limit": a.Limit,
 	}
 	if n.Event == message.EventWithdrawn {
 		all["state"] = message.EventWithdrawn
