@@ -1,4 +1,5 @@
 import { withoutCommands } from '../format/hints';
+import { fromHome, parseAnswer } from '../format/home';
 import type { BodyOf, Method, Operation, ParameterOf, ResponseOf, Route } from './routes';
 import type { ProblemBody } from './types';
 
@@ -27,11 +28,11 @@ export class Problem extends Error {
     const all = [...refusals.values()];
     const listed = [...all.slice(0, LISTED), ...(all.length > LISTED ? ['and more'] : [])];
     const detail = all.length > 1 ? listed.join('; ') : (body.detail ?? body.title ?? 'The request failed');
-    super([detail, parts.join('; ')].filter(Boolean).join(': '));
+    super(fromHome([detail, parts.join('; ')].filter(Boolean).join(': ')));
     this.refusals = refusals;
     this.kind = body.kind ?? 'internal';
     this.status = body.status ?? 0;
-    this.remedy = body.remedy && withoutCommands(body.remedy);
+    this.remedy = body.remedy && fromHome(withoutCommands(body.remedy));
     this.field = body.name;
     this.path = body.path;
   }
@@ -125,7 +126,7 @@ export async function api<M extends Method, R extends Route<M>>(
   const { at = '', ...options } = (request ?? {}) as Options & { at?: string };
   const url = route.replace(/\{\w+\}/, () => encodeURIComponent(at));
   const text = await (await send(method, `api/v1${url}`, options)).text();
-  return text ? JSON.parse(text) : (undefined as never);
+  return text ? parseAnswer(text) : (undefined as never);
 }
 
 /** A path or an address as the last segment of a URL. */

@@ -1,4 +1,5 @@
 // The tab's one live connection. The node runs any number of the API's event streams over it.
+import { parseAnswer } from '../format/home';
 import { clock } from '../state/clock.svelte';
 import { Problem, send, withQuery, type Query } from './http';
 import { refreshAll } from './resource.svelte';
@@ -96,7 +97,7 @@ class Live {
       if (colon > 0) fields[line.slice(0, colon)] = line.slice(colon + 2);
     }
     const { stream, event, id } = fields;
-    const data = fields.data ? JSON.parse(fields.data) : undefined;
+    const data = fields.data ? parseAnswer(fields.data) : undefined;
     if (event === 'hello') return this.#connected(data.id, data.time);
     if (event === 'ended' && !stream) this.#ended = true;
     const subscription = this.#subscriptions.get(stream ?? '');

@@ -2,6 +2,7 @@
 <script lang="ts">
   import { eraseChanges } from '../api/changes';
   import type { Change } from '../api/types';
+  import { fromHome } from '../format/home';
   import { base } from '../format/paths';
   import { capital, plural } from '../format/words';
   import { labelOf } from '../state/labels.svelte';
@@ -78,7 +79,7 @@
         <Time at={change.time} /> by <bdi>{who}</bdi>{change.by ? `, through its ${change.by}` : ''}
         {#if id}· {id}{/if}
       </p>
-      {#if operation === 'remove'}<p class="hint">{path}</p>{/if}
+      {#if operation === 'remove'}<p class="hint">{fromHome(path)}</p>{/if}
     </div>
     {#if id && mayChange && !change.cannot_undo && !change.undone_by}
       {const verb = $derived(operation === 'remove' ? 'Restore' : 'Undo')}

@@ -3,6 +3,7 @@
   import { listChanges, previewUndo, undo } from '../api/changes';
   import { Resource } from '../api/resource.svelte';
   import type { UndoStep } from '../api/types';
+  import { fromHome } from '../format/home';
   import { exact } from '../format/time';
   import { capital, plural } from '../format/words';
   import { toast, toastFailure } from '../state/overlays.svelte';
@@ -90,7 +91,7 @@
   {#if needsSecrets}
     <p class="soft" role="status">A change replaced only a secret. Tick the box to undo it.</p>
   {:else if plan.problem}
-    {#if plan.problem.path}<p class="wrap"><strong>Cannot undo</strong> {plan.problem.path}</p>{/if}
+    {#if plan.problem.path}<p class="wrap"><strong>Cannot undo</strong> {fromHome(plan.problem.path)}</p>{/if}
     <Failure problem={plan.problem} />
   {:else}
     <Loaded from={plan}>
@@ -102,7 +103,9 @@
               <strong>This lifts {plural(lifts.length, 'protection')}.</strong>
               {#each Map.groupBy(lifts, (lift) => lift.text) as [text, same] (text)}
                 <p>{capital(text)}:</p>
-                {#each all ? same : same.slice(0, FIRST) as lift, i (i)}<p class="soft small">{lift.path}</p>{/each}
+                {#each all ? same : same.slice(0, FIRST) as lift, i (i)}<p class="soft small">
+                    {fromHome(lift.path)}
+                  </p>{/each}
                 {#if !all && same.length > FIRST}<p class="soft small">and {same.length - FIRST} more</p>{/if}
               {/each}
             </div>
@@ -114,7 +117,7 @@
             <li class="stack tight">
               <p>
                 <strong>{step.outcome === 'ready' ? VERBS.get(step.operation) : capital(step.outcome)}</strong>
-                {step.path} <span class="muted">at {step.node}</span>
+                {fromHome(step.path)} <span class="muted">at {step.node}</span>
               </p>
               {#if step.detail}<p class="soft">{capital(step.detail)}.</p>
               {:else}<ChangedValues operation={step.operation} values={step.values} />{/if}

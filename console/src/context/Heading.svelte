@@ -22,6 +22,7 @@
   import { useSites } from '../state/overview.svelte';
   import { route } from '../state/route.svelte';
   import { session } from '../state/session.svelte';
+  import { ownRoot } from '../state/tenant';
   import Confirm from '../ui/Confirm.svelte';
   import Icon from '../ui/Icon.svelte';
   import Menu, { type MenuItem } from '../ui/Menu.svelte';
@@ -256,7 +257,11 @@
   </div>
   {#if context && isDevice(context)}<Identity {context} />{/if}
   <nav class="muted small" aria-label={covered ? 'Path behind the panel' : 'Path'}>
-    {#each lineage(path) as step (step)}<span aria-hidden="true">/</span><a href={link(step)}>{base(step)}</a>{/each}
+    {#each lineage(path).filter((step) => !within(ownRoot(), step)) as step (step)}<span aria-hidden="true">/</span><a
+        href={link(step)}
+      >
+        {base(step)}
+      </a>{/each}
   </nav>
   {#if context?.tags}
     <div class="row wrapping tags">

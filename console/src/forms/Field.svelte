@@ -3,15 +3,15 @@
   import type { FieldSpec } from '../api/types';
   import { fromLocalInput, toLocalInput } from '../format/time';
   import { withoutCommands } from '../format/hints';
+  import { fromHome } from '../format/home';
   import { caption, lead } from '../format/words';
-  import { session } from '../state/session.svelte';
   import { zone } from '../state/zone.svelte';
   import Choice from './Choice.svelte';
   import { controlOf, placeholder } from './controls';
   import type { Draft } from './draft';
   import Matches from './Matches.svelte';
   import { hasOptions } from './options';
-  import { namingOf, treeOf } from './paths';
+  import { formRoot, namingOf } from './paths';
   import Picker from './Picker.svelte';
   import Schedule from './Schedule.svelte';
   import TableEditor from './TableEditor.svelte';
@@ -31,7 +31,7 @@
   }
   let {
     spec,
-    value,
+    value: draft,
     onchange,
     kind = '',
     site = '/',
@@ -44,8 +44,9 @@
   const id = $props.id();
   const control = $derived(controlOf(kind, spec.name));
   const naming = $derived(namingOf(control));
+  const value = $derived(typeof draft === 'string' && (naming || control.kinds) ? fromHome(draft) : draft);
   const unit = $derived(spec.unit ?? control.unit);
-  const example = $derived(placeholder(spec, control).replace(/\/(?=devices)/, `${session.tenant?.path ?? ''}/`));
+  const example = $derived(placeholder(spec, control));
   const suggested = $derived.by(() => {
     if (control.syntax === 'timezone') return Intl.supportedValuesOf('timeZone');
     if (control.syntax === 'hours') return ['mon-fri 08:00-18:00', '22:00-07:00', 'sat,sun'];
@@ -115,10 +116,10 @@
           oninput={typed}
         />
         {#if !disabled && naming}
-          <Picker {naming} {value} root={treeOf(site)} of="{id}-caption" {onchange} />
+          <Picker {naming} {value} root={formRoot(site)} of="{id}-caption" {onchange} />
         {/if}
       </div>
-      {#if naming?.patterns}<Matches text={value} root={treeOf(site)} {naming} />{/if}
+      {#if naming?.patterns}<Matches text={value} root={formRoot(site)} {naming} />{/if}
       <datalist id="{id}-list">
         {#each suggested as option (option)}<option value={option}></option>{/each}
       </datalist>

@@ -3,6 +3,7 @@
   import { untrack } from 'svelte';
   import { Resource } from '../api/resource.svelte';
   import { find, isListed } from '../api/tree';
+  import { fromHome } from '../format/home';
   import { title as titleOf, within } from '../format/paths';
   import { useSites } from '../state/overview.svelte';
   import Dialog from '../ui/Dialog.svelte';
@@ -66,7 +67,7 @@
               checked={picked.includes(one.path)}
               onchange={() => toggle(one.path)}
             />
-            <span class="grow wrap"><bdi>{titleOf(one)}</bdi> <span class="hint">{one.path}</span></span>
+            <span class="grow wrap"><bdi>{titleOf(one)}</bdi> <span class="hint">{fromHome(one.path)}</span></span>
             <span class="badge">{one.kind}</span>
           </label>
         {:else}<p class="muted">Nothing {text ? 'matches' : 'to choose from'}.</p>{/each}

@@ -1,11 +1,13 @@
 // What a setting can refer to at a node, and how what is missing gets created.
 import { ask, find, kinds, ownKinds, records } from '../api/tree';
 import type { Control } from '../api/types';
+import { fromHome } from '../format/home';
 import { base, join, title } from '../format/paths';
 import { loadDialog, openDialog } from '../state/overlays.svelte';
 import { session } from '../state/session.svelte';
+import { tenantUsers } from '../state/tenant';
 import CreateDialog from './CreateDialog.svelte';
-import { relativeTo, treeOf } from './paths';
+import { formRoot, placeOf, relativeTo } from './paths';
 
 export interface Option {
   value: string;
@@ -48,16 +50,17 @@ export async function offerFor(control: Control, kind: string, site: string, sig
     const profiles = records((await ask(`${join(site, 'devices')}:profiles`, {}, signal)).profiles);
     return plain(profiles.filter((p) => p.kind === (control.kinds?.[0] ?? kind)).map((p) => p.name ?? ''));
   }
-  return contexts(control, site, signal);
+  return contexts(control, placeOf(site), signal);
 }
 
 async function contexts({ kinds: wanted = [], syntax }: Control, site: string, signal: AbortSignal): Promise<Offer> {
   const valueOf = (path: string, kind = '') =>
-    syntax === 'name' || (syntax === 'owner' && kind === 'user') ? base(path) : relativeTo(treeOf(site), path);
+    syntax === 'name' || (syntax === 'owner' && kind === 'user') ? base(path) : relativeTo(formRoot(site), path);
+  const ofTenant = site === session.tenant?.home;
   const all = await ownKinds();
   const byFolder = Map.groupBy(
-    wanted.flatMap((name) => all.filter((k) => k.name === name)),
-    (k) => k.folder ?? '/',
+    wanted.flatMap((name) => all.filter((k) => k.name === name && !(ofTenant && name === 'user'))),
+    (k) => fromHome(k.folder ?? '/'),
   );
 
   const offer: Offer = { options: [], creators: [] };
@@ -76,6 +79,9 @@ async function contexts({ kinds: wanted = [], syntax }: Control, site: string, s
         open: (done) => create(noun, site, folder, names, (path) => done(valueOf(path, names[0]))),
       });
   }
+  if (ofTenant && wanted.includes('user'))
+    for (const user of await tenantUsers(signal))
+      offer.options.push({ value: valueOf(join(site, 'users', user), 'user'), label: `${user} (user)` });
   return offer;
 }
 

@@ -6,6 +6,7 @@ import { join, lineage, parent, segments } from '../format/paths';
 import { splitAddress } from '../history/series';
 import { eachNode } from '../state/checks.svelte';
 import { matches } from '../state/rights';
+import { ownRoot } from '../state/tenant';
 
 export interface Naming {
   noun: string;
@@ -43,6 +44,12 @@ export const items = (text: string) =>
 
 /** The root of the tree in which a setting's paths are written. A tenant writes them in its node's. */
 export const treeOf = (site: string) => join(site.replace(/\/tenants\/[^/]+$/, ''));
+
+/** Where a form finds what it offers. For a tenant's user, the tenant's home stands for its node. */
+export const placeOf = (site: string) => (site === treeOf(ownRoot()) ? ownRoot() : site);
+
+/** The root to which the paths in a form are relative. The node resolves those of a tenant. */
+export const formRoot = (site: string) => (placeOf(site) === ownRoot() ? ownRoot() : treeOf(site));
 
 /** A path on this node as the node at `root` writes it. */
 export const relativeTo = (root: string, path: string) => (root === '/' ? path : path.slice(root.length) || '/');

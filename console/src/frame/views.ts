@@ -88,7 +88,6 @@ export const MENU: Entry[] = [
       section('routes'),
       lazy('oncall', 'On-call', () => import('../views/oncall/OnCall.svelte'), {
         key: 'o',
-        offered: notTenant,
         pinned: { icon: 'oncall', kinds: ['rota'] },
       }),
       lazy('coverage', 'Coverage', () => import('../views/coverage/Coverage.svelte'), { key: 'c' }),

@@ -1,6 +1,7 @@
 <!-- Deletes a range of one variable's history, at its owner. -->
 <script lang="ts">
   import { api } from '../api/http';
+  import { fromHome } from '../format/home';
   import { exact } from '../format/time';
   import Confirm from '../ui/Confirm.svelte';
   import { iso, type Range } from './period';
@@ -17,7 +18,7 @@
 
 <Confirm
   title="Delete this range?"
-  text="The values of {address} from {exact(range.from)} until {exact(
+  text="The values of {fromHome(address)} from {exact(range.from)} until {exact(
     range.until,
   )} become a gap. This cannot be undone."
   submit="Delete"

@@ -4,6 +4,8 @@ import { Resource } from '../api/resource.svelte';
 import { find } from '../api/tree';
 import type { Alert, Overview, Site } from '../api/types';
 import { lineage, parent, within } from '../format/paths';
+import { labelOf } from './labels.svelte';
+import { session } from './session.svelte';
 
 /** A site's root: the mount point of a tenant's probe, or else the path up to the first standard folder. */
 const rootOf = (path: string) =>
@@ -45,8 +47,9 @@ export class Sites extends Resource<Overview> {
     super((signal) => api('GET', '/status', { signal }).then(normalized), 2000);
   }
 
-  /** What to call a site: the label of its /system, or else the node's name. */
+  /** What to call a site: the label of its /system, or else the node's name. A tenant's own node is the tenant. */
   title(site: Site | undefined): string {
+    if (site && session.tenant && within(session.tenant.home, site.path)) return labelOf(session.tenant.path);
     return (site && (this.#labels.get(site.path) || site.name)) ?? '';
   }
 

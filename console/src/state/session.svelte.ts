@@ -1,6 +1,7 @@
 import { api, asProblem, holdRequests, type Problem, send, whenSignedOut } from '../api/http';
 import { finishSso, takeResponse } from '../api/signin';
 import type { NodeInfo, Who } from '../api/types';
+import { showPathsFor } from '../format/home';
 import { allows, allowsAnywhere, allowsRelated, relatesAnywhere, tenantOf } from './rights';
 import { route } from './route.svelte';
 import { hasForm } from './unsaved';
@@ -34,6 +35,7 @@ class Session {
   #owner: string | undefined;
 
   constructor() {
+    showPathsFor(() => this.tenant?.path);
     whenSignedOut(() => {
       if (this.ended) return;
       const keep = this.who && !this.who.token && !this.mustEnrol && hasForm();

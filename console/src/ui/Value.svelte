@@ -1,6 +1,7 @@
 <!-- A value, rounded for reading. Its exact form shows on hover. -->
 <script lang="ts">
   import { isTable } from '../api/tree';
+  import { fromHome } from '../format/home';
   import { display, isNumeric } from '../format/values';
   import { route } from '../state/route.svelte';
   import Status from './Status.svelte';
@@ -15,7 +16,7 @@
 {#if type === 'time'}
   <Time at={text} />
 {:else if type === 'ref' && text.startsWith('/')}
-  <a class="link" href={route.panel({ context: text.split(':')[0] })}>{text}</a>
+  <a class="link" href={route.panel({ context: text.split(':')[0] })}>{fromHome(text)}</a>
 {:else if text && type === 'string' && STATES.includes(name)}
   <Status word={text} />
 {:else}
@@ -23,6 +24,6 @@
     class={{ number: isNumeric(type) }}
     title={value === null || isTable(value) ? undefined : `${value} ${unit ?? ''}`.trim()}
   >
-    {display(value, type, unit)}
+    {fromHome(display(value, type, unit))}
   </span>
 {/if}

@@ -274,7 +274,7 @@ export function addAnything(): void {
   openDialog(CreateDialog, { noun: 'context', site: '/', accepts: () => true });
 }
 
-export function addRota(at = '/'): void {
+export function addRota(at = session.tenant?.home ?? '/'): void {
   loadDialog(import('../oncall/RotaDialog.svelte'), { at });
 }
 
@@ -300,7 +300,7 @@ export function addMail(done?: (path: string) => void): void {
     noun: 'mail channel',
     site: session.tenant?.home ?? '/',
     folder: '/channels',
-    preset: { personal: session.can('/users', 'administer') },
+    preset: { personal: session.can(`${session.tenant?.path ?? ''}/users`, 'administer') },
     accepts: (kind) => kind.name === 'email',
     opens: () => route.with({}),
     done,

@@ -6,6 +6,7 @@
   import { Action, Resource } from '../../api/resource.svelte';
   import type { Alert } from '../../api/types';
   import WhatChanged from '../../changes/WhatChanged.svelte';
+  import { fromHome } from '../../format/home';
   import { HOUR } from '../../format/time';
   import { toneOf } from '../../format/tones';
   import { capital, caption, plural } from '../../format/words';
@@ -125,7 +126,7 @@
           {#if alert.removed}A device that was removed,
           {:else}<a class="link" href={route.panel({ context: alert.path })}><bdi>{subjectOf(alert)}</bdi></a>{/if} at
           <bdi>{sites.titleOf(alert.node)}</bdi>
-          <p class="hint">{alert.path}</p>
+          <p class="hint">{fromHome(alert.path)}</p>
         </dd>
         {#if reading}
           <dt><HistoryLink path={reading.path} name={reading.name} type={reading.type} /> now</dt>

@@ -3,6 +3,7 @@
   import { MediaQuery, SvelteMap, SvelteSet } from 'svelte/reactivity';
   import { needsAttention } from '../../api/alerts';
   import type { Alert } from '../../api/types';
+  import { fromHome } from '../../format/home';
   import { ageKey } from '../../format/order';
   import { severityRank, toneOf } from '../../format/tones';
   import { plural } from '../../format/words';
@@ -213,7 +214,7 @@
           <span
             role="gridcell"
             class="where clip muted"
-            title="{sites.siteOf(alert)} · {subjectOf(alert)} ({alert.path})"
+            title="{sites.siteOf(alert)} · {subjectOf(alert)} ({fromHome(alert.path)})"
           >
             {#if grouping !== 'site' || isNested(alert)}<bdi class="soft">{sites.siteOf(alert)}</bdi> ·{/if}
             <bdi>{subjectOf(alert)}</bdi>

@@ -1,5 +1,6 @@
 <!-- The alerts of a period, open or closed. -->
 <script lang="ts">
+  import { fromHome } from '../../format/home';
   import { timeKey } from '../../format/order';
   import { age, exact, hourAndMinute, monthAndDay } from '../../format/time';
   import { severityRank } from '../../format/tones';
@@ -63,7 +64,7 @@
           <Status word={alert.severity || 'unknown'} tone={one.state === 'open' && alert.active ? undefined : 'off'} />
         </td>
         <td class="long"><a class="link" href={route.panel({ alert: alert.id })}><bdi>{alert.message}</bdi></a></td>
-        <td class="long soft" title={alert.path}>
+        <td class="long soft" title={fromHome(alert.path)}>
           <bdi>{sites.siteOf(alert)}</bdi> · <bdi>{subjectOf(alert)}</bdi>
         </td>
         {@render when(alert.since)}

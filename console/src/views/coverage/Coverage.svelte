@@ -2,6 +2,7 @@
 <script lang="ts">
   import { Resource } from '../../api/resource.svelte';
   import Pager from '../../device/Pager.svelte';
+  import { fromHome } from '../../format/home';
   import { MINUTE } from '../../format/time';
   import { plural } from '../../format/words';
   import { route } from '../../state/route.svelte';
@@ -31,7 +32,7 @@
   <div class="bar">
     <h1>Coverage</h1>
     {#if path !== '/'}
-      <span class="muted clip">{path}</span>
+      <span class="muted clip">{fromHome(path)}</span>
       <a class="link small" href={route.with({ path: undefined })}>Show all</a>
     {/if}
     {#if report.value?.silent}

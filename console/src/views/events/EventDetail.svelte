@@ -2,6 +2,7 @@
   import { Resource } from '../../api/resource.svelte';
   import { ask, isTable } from '../../api/tree';
   import type { LogEvent } from '../../api/types';
+  import { fromHome } from '../../format/home';
   import { exact, MINUTE } from '../../format/time';
   import { labelOf } from '../../state/labels.svelte';
   import { route } from '../../state/route.svelte';
@@ -47,7 +48,7 @@
       <dd>
         {#if event.removed}A device that was removed
         {:else}<a class="link" href={route.panel({ context: event.path })}>{labelOf(event.path)}</a>{/if}
-        <p class="hint">{event.path}</p>
+        <p class="hint">{fromHome(event.path)}</p>
       </dd>{/if}
     {#if event.source}<dt>Source</dt>
       <dd><a class="link" title="Only this source" href={only('source', event.source)}>{event.source}</a></dd>{/if}

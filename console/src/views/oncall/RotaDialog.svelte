@@ -13,6 +13,8 @@
   import { clock } from '../../state/clock.svelte';
   import { toast, toastFailure } from '../../state/overlays.svelte';
   import { route } from '../../state/route.svelte';
+  import { session } from '../../state/session.svelte';
+  import { ownRoot, tenantUsers } from '../../state/tenant';
   import Dialog from '../../ui/Dialog.svelte';
   import Icon from '../../ui/Icon.svelte';
   import { addMail } from '../admin/sections';
@@ -29,7 +31,7 @@
     done?: (path: string) => void;
     close: () => void;
   }
-  let { context, at = '/', done, close }: Props = $props();
+  let { context, at = ownRoot(), done, close }: Props = $props();
 
   const saved = untrack(() => context);
   const stored = (name: string) => saved?.settings.find((setting) => setting.name === name)?.value;
@@ -51,14 +53,18 @@
   const layers = $state(records(stored('layers')).map((row) => layerOf(row)));
 
   // Names can be typed where the node's users are hidden.
-  const accounts = new Resource((signal) => children(join(site, 'users'), {}, signal));
-  const users = $derived(accounts.value?.children.filter((c) => c.kind === 'user').map((c) => base(c.path)) ?? []);
+  const accounts = new Resource(async (signal) => {
+    if (site === session.tenant?.home) return tenantUsers(signal);
+    const page = await children(join(site, 'users'), {}, signal);
+    return page.children.filter((c) => c.kind === 'user').map((c) => base(c.path));
+  });
+  const users = $derived(accounts.value ?? []);
 
   const named = $derived([...new Set([first, ...layers].flatMap((layer) => items(layer.users)))]);
   // An existing rota can be changed without first repairing those who are already in it.
   const earlier = untrack(() => named);
   const newcomers = $derived(
-    site === '/' ? named.filter((user) => users.includes(user) && !earlier.includes(user)).join(',') : '',
+    site === ownRoot() ? named.filter((user) => users.includes(user) && !earlier.includes(user)).join(',') : '',
   );
   const reach = new Resource((signal) => loadReach(items(newcomers), signal));
   const addresses = $state<Record<string, string>>({});
@@ -94,7 +100,7 @@
   <div class="columns">
     <label class="field"><span>Label</span><input class="input" required={!saved} bind:value={label} /></label>
     <ZoneInput bind:value={timezone} />
-    {#if !saved}<SitePicker label="Node" bind:site />{/if}
+    {#if !saved && !session.tenant}<SitePicker label="Node" bind:site />{/if}
   </div>
   <LayerFields bind:layer={first} {users} isBase />
   <p class="hint">
@@ -141,7 +147,7 @@
     {/each}
     {#if !channel}
       <p class="notice row" data-tone="warning">
-        <span class="grow">This node cannot send mail yet.</span>
+        <span class="grow">There is no mail channel yet.</span>
         <button type="button" class="button compact" onclick={() => addMail(reach.refresh)}>Set up mail</button>
       </p>
     {:else if needsPersonalChannel(reach.value)}

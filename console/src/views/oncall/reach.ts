@@ -2,6 +2,7 @@
 import { asProblem, Problem, send } from '../../api/http';
 import { write } from '../../api/tree';
 import { existing } from '../../forms/routing';
+import { ownRoot } from '../../state/tenant';
 
 export interface Contact {
   settings: Record<string, string>;
@@ -12,7 +13,7 @@ export interface Contact {
 export interface Reach {
   /** The users whom no channel reaches, among those whom the caller administers. */
   unreachable: (Contact & { user: string })[];
-  /** A mail channel of this node. */
+  /** A mail channel of this node, or of the user's tenant. */
   channel?: string;
 }
 
@@ -26,7 +27,7 @@ export async function loadReach(users: string[], signal?: AbortSignal): Promise<
       if (asProblem(error).kind !== 'denied') throw error;
     }
   }
-  if (reach.unreachable.length) [reach.channel] = await existing('/', 'channels', 'email', signal);
+  if (reach.unreachable.length) [reach.channel] = await existing(ownRoot(), 'channels', 'email', signal);
   return reach;
 }
 

@@ -4,6 +4,7 @@
   import { find, isListed } from '../../api/tree';
   import ContextDetail from '../../context/ContextDetail.svelte';
   import Health from '../../context/Health.svelte';
+  import { fromHome } from '../../format/home';
   import { parent, title } from '../../format/paths';
   import { useSites } from '../../state/overview.svelte';
   import { preferences } from '../../state/preferences.svelte';
@@ -126,7 +127,7 @@
                   <span class={['clip name', { node: nodes.has(child.path) }]}>
                     {child.label || nodes.get(child.path) || title(child)}
                   </span>
-                  {#if searching}<span class="clip name muted small">{child.path}</span>{/if}
+                  {#if searching}<span class="clip name muted small">{fromHome(child.path)}</span>{/if}
                 </span>
                 <span class="small"><Health of={child} quiet /></span>
               </div>

@@ -4,8 +4,9 @@ import { asProblem, type Problem } from '../../api/http';
 import { children, isListed } from '../../api/tree';
 import type { Child } from '../../api/types';
 import { byTitle } from '../../format/order';
-import { base, lineage, parent } from '../../format/paths';
+import { base, lineage, parent, within } from '../../format/paths';
 import { preferences } from '../../state/preferences.svelte';
+import { ownRoot } from '../../state/tenant';
 
 /** A page is read again with twice this limit, which leaves room for what was added to it. */
 const PAGE = 500;
@@ -39,7 +40,8 @@ export class TreeModel {
   problem = $state.raw<Problem>();
   #version = $state(0);
   #folders = new Map<string, Page[]>();
-  #expanded = new Set(['/']);
+  #root = ownRoot();
+  #expanded = new Set([this.#root]);
   #reading = new Map<Page, Promise<void>>();
 
   /** The visible rows, top to bottom. Undefined until the root has loaded. */
@@ -62,8 +64,8 @@ export class TreeModel {
         }
       }
     };
-    walk('/');
-    return this.#folders.has('/') ? rows : undefined;
+    walk(this.#root);
+    return this.#folders.has(this.#root) ? rows : undefined;
   });
   #revealed: string[] = [];
 
@@ -86,7 +88,7 @@ export class TreeModel {
 
   /** Opens the first levels, as far as they fit on a screen. */
   async unfold(): Promise<void> {
-    await this.expand('/');
+    await this.expand(this.#root);
     for (let depth = 0; depth < 4; depth++) {
       const level =
         this.value?.filter(
@@ -99,7 +101,7 @@ export class TreeModel {
 
   /** Loads and opens everything above a path. */
   async reveal(path: string): Promise<void> {
-    this.#revealed = lineage(path);
+    this.#revealed = lineage(path).filter((step) => within(parent(step), this.#root));
     for (const step of this.#revealed) {
       const folder = parent(step);
       if (!this.#folders.has(folder) || !this.#expanded.has(folder)) await this.expand(folder);
@@ -113,9 +115,9 @@ export class TreeModel {
     const open = rows
       .filter((row) => this.#expanded.has(row.child.path))
       .map((row) => this.#folders.get(row.child.path)?.[0]);
-    for (const page of new Set([this.#folders.get('/')?.[0], ...open, ...rows.map((row) => row.page)]))
+    for (const page of new Set([this.#folders.get(this.#root)?.[0], ...open, ...rows.map((row) => row.page)]))
       if (page) void this.#read(page);
-    if (!this.#folders.has('/')) void this.expand('/');
+    if (!this.#folders.has(this.#root)) void this.expand(this.#root);
   }
 
   /** Loads the next page of each folder whose last loaded page is among the given rows. */
@@ -140,7 +142,7 @@ export class TreeModel {
     try {
       const answer = await children(page.folder, { after: page.after, limit: page.last ? 2 * PAGE : PAGE });
       const pages = this.#folders.get(page.folder) ?? [];
-      const [end, depth] = [page.last, lineage(page.folder).length];
+      const [end, depth] = [page.last, lineage(page.folder).length - lineage(this.#root).length];
       page.rows = answer.children.filter((c) => !end || base(c.path) <= end).map((child) => ({ child, depth, page }));
       page.last ??= answer.next;
       // A folder of several pages keeps the node's order, so that a further page only appends.
