@@ -201,7 +201,7 @@ func (n *Node) allModules() []controller.Module {
 		reporter.Module(),
 		statusPages.Module(),
 		incidentService.Module(),
-		desks.Module(desks.Config{Env: n.env(), Decider: n.router.Decider, Incidents: incidentService, Console: notifier.ConsoleURL}),
+		desks.Module(desks.Config{Env: n.env(), Decider: n.router.Decider, Incidents: incidentService, Console: notifier.ConsoleOf}),
 		pagerduty.Module(pagerduty.Config{Env: n.env(), Router: n.router, Alerts: n.alerts, Shared: notifier.SharedIncidents}),
 		dashboards.Module(dashboards.Config{CheckQuery: n.query.Check}),
 		queues.Module(n.env(), n.router.Decider),

@@ -93,6 +93,12 @@ func tryOnCall(t *testing.T, c *cloud) {
 	c.ok(c.token, "set /users/acme.eve:rules", "pattern,right\n/tenants/acme,view\n"+acme.home+"/devices/**,view")
 	c.until(acme.home+"/rotas/second:problem", "acme.eve may not view all of the tenant")
 
+	c.ok(acme.token, "set "+acme.home+"/rotas/second:users", "acme.admin")
+	c.until(acme.home+"/alerts/nobody-on-call:watch", "/tenants/acme/rotas/*:problem")
+
+	c.acts("", acme.token, c.ok(acme.token, "call "+acme.home+"/incidents:open", "title=Leak")["id"], "assign", "acme.bob", "")
+	c.untilText(pager.String, "assigned to you: Leak")
+
 	if c.worker != c.running {
 		if err := c.stop(); err != nil {
 			t.Fatal(err)
@@ -100,7 +106,7 @@ func tryOnCall(t *testing.T, c *cloud) {
 	}
 	c.worker.ok(c.worker.token, "set /tenants/acme/devices/pump:setpoint", "91.5")
 	c.untilText(pager.String, "topic-of-ann")
-	c.untilText(pager.String, "topic-of-bob")
+	c.eventually(pager.String, func() bool { return strings.Count(pager.String(), "topic-of-bob") == 2 })
 	if others.String() != "" {
 		t.Errorf("a channel outside the tenant has sent %s", others.String())
 	}

@@ -46,11 +46,11 @@ func (s *Service) missingChecks(tenant model.Path) (changes []store.Change) {
 	return changes
 }
 
-// definitionsForIncidents names the built-in definitions that a tenant needs for its incidents, desks and
-// policies. Those that watch a folder wait until it has something, so that other tenants do not pay for them.
+// definitionsForIncidents names the built-in definitions that a tenant needs for its incidents, desks,
+// policies and rotas. Those that watch a folder wait until it has something, so that other tenants do not pay for them.
 func (s *Service) definitionsForIncidents(tenant model.Path) []string {
 	names := []string{builtin.IncidentWaiting}
-	for name, watched := range map[string]string{builtin.DeskFailing: "desks", builtin.PolicyFailing: "incident-policies"} {
+	for name, watched := range map[string]string{builtin.DeskFailing: "desks", builtin.PolicyFailing: "incident-policies", builtin.NobodyOnCall: "rotas"} {
 		if folder, _ := tenant.Child(watched); hasAnything(s.Tree, folder) {
 			names = append(names, name)
 		}

@@ -30,12 +30,13 @@ func NoticeID(key string) string { return message.NoticePrefix + key }
 func isNotice(id string) bool { return strings.HasPrefix(id, message.NoticePrefix) }
 
 // Tell queues a notice for each of the user's addresses, and saves the queue. It does nothing for a name
-// that is no user's. A tenant's user gets it through the tenant's channels, if it is about that tenant.
+// that is no user's. A tenant's user gets it through the tenant's channels, if it is about that tenant
+// and they reach the user.
 func (s *Service) Tell(ctx context.Context, n Notice) error {
 	path, _ := controller.UsersPath.Child(n.User) // the root if it is no name
 	user, there := s.cfg.Tree.Lookup(path)
-	if tenant, inside := isolation.Above(s.cfg.Tree, n.About); inside {
-		if own, _ := tenant.Path.Join(path); s.isTenantUser(own) {
+	if tenant, inside := isolation.Above(s.cfg.Tree, n.About); inside && isolation.Elsewhere(&tenant) == nil {
+		if own, _ := tenant.Path.Join(path); len(s.cfg.OnCall.DirectoryOf(own.String()).Channels(n.User)) > 0 {
 			path, user, there = own, tenant, true
 		}
 	}

@@ -280,6 +280,4 @@ func (s *Service) prospect(target string, supposed *alerts.Alert, at time.Time) 
 }
 
 // Reaches reports whether a user can be sent a message.
-func (s *Service) Reaches(user string) bool {
-	return len(s.cfg.OnCall.DirectoryOf("/").Channels(user)) > 0
-}
+func (s *Service) Reaches(user string) bool { return s.cfg.OnCall.Reaches(user) }

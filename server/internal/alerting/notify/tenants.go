@@ -6,6 +6,7 @@ import (
 
 	"banyan/internal/invalid"
 	"banyan/model"
+	"banyan/server/internal/alerting/notify/message"
 	"banyan/server/internal/alerting/oncall"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
@@ -43,10 +44,14 @@ const maxTenantBytes = 40
 // ConsoleOf returns the address of the console in which the readers of a context's messages sign in. For
 // a tenant on a worker, that is the front node's.
 func (s *Service) ConsoleOf(path model.Path) string {
+	address := ""
 	if tenant, inside := isolation.At(s.cfg.Tree, path); inside {
-		return cmp.Or(strings.TrimSuffix(tenant.SettingNamed(isolation.SettingConsoleURL).Text(), "/"), s.ConsoleURL())
+		address = strings.TrimSuffix(tenant.SettingNamed(isolation.SettingConsoleURL).Text(), "/")
 	}
-	return s.ConsoleURL()
+	if address == message.NoConsole {
+		return ""
+	}
+	return cmp.Or(address, s.ConsoleURL())
 }
 
 // isTenantUser reports whether a path is HOME/users/NAME for a user of that tenant.

@@ -107,6 +107,16 @@ func (s *Service) VersionOfCopy(tenant *tree.Context, users []tree.Context) stri
 	return fmt.Sprintf("%x", sum.Sum(nil)[:12])
 }
 
+// Reaches reports whether a personal channel of this node, or of the user's tenant, can deliver to a user.
+func (s *Service) Reaches(name string) bool {
+	user, there := userIn(s.cfg.Tree, name)
+	if !there {
+		return false
+	}
+	tenant, belongs := s.tenantOfUser(&user)
+	return len(s.directoryAt(user.Path).Channels(name)) > 0 || belongs && len(s.directoryAt(tenant.Path).Channels(name)) > 0
+}
+
 // tenantOfUser returns the tenant to which a user belongs.
 func (s *Service) tenantOfUser(user *tree.Context) (tree.Context, bool) {
 	name, _, _ := strings.Cut(user.Path.Base(), ".")

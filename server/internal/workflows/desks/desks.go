@@ -34,8 +34,8 @@ type Config struct {
 	controller.Env
 	Decider   func() *access.Decider
 	Incidents ticket.Incidents
-	// Console returns the address of this node's console, or "".
-	Console func() string
+	// Console returns the address of the console for the node's users or a tenant's, or "".
+	Console func(scope model.Path) string
 }
 
 type desks struct {
@@ -135,9 +135,8 @@ func (m *desks) open(ctx context.Context, c *tree.Context) (*ticketsync.Config, 
 		return nil, nil, err
 	}
 
-	// A tenant's users cannot sign in at a worker.
-	if cfg.Console == nil && (scope.IsRoot() || !isolation.IsWorker(m.Tree, model.Root)) {
-		cfg.Console = m.Console
+	if cfg.Console == nil && m.Console != nil {
+		cfg.Console = func() string { return m.Console(scope) }
 	}
 	cfg.Incidents = m.Incidents
 	cfg.Author = author.Principal

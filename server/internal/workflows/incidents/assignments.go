@@ -7,6 +7,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/alerting/notify"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/workflows/incidents/index"
 	"banyan/server/internal/workflows/incidents/timeline"
 	"banyan/store"
@@ -61,6 +62,15 @@ func (s *Service) assignee(in *index.Stored) (e *timeline.Entry, user string) {
 	e = projected.Last(func(e *timeline.Entry) bool { return e.Kind == timeline.KindOwner })
 	if e == nil || !e.Notify {
 		return nil, ""
+	}
+
+	// A tenant's users sign in at the front node, but their channels are where its incidents are.
+	name, _, _ := strings.Cut(e.Value, "@")
+	if tenant, inside := isolation.Above(s.Tree, in.Context.Path); inside && strings.HasPrefix(name, tenant.Path.Base()+".") {
+		if strings.HasPrefix(e.By, name+"@") {
+			return nil, ""
+		}
+		return e, name
 	}
 
 	user, namesThisNode := strings.CutSuffix(e.Value, "@"+s.Name)

@@ -34,10 +34,11 @@ const DeviceDown = "device-down"
 // DeviceCutOff is the definition for devices whose parent is down, for those who may not see the parent.
 const DeviceCutOff = "device-cut-off"
 
-// Definitions for a service desk and an incident policy that do not work. A tenant that has those has its own.
+// Definitions for a service desk, an incident policy and a rota that do not work. A tenant that has those has its own.
 const (
 	DeskFailing   = "desk-failing"
 	PolicyFailing = "incident-policy-failing"
+	NobodyOnCall  = "nobody-on-call"
 )
 
 // NodeCloned is the definition for a peer that runs on several machines.
@@ -220,7 +221,7 @@ var Definitions = map[string]map[string]model.Value{
 		"severity": model.String("critical"), "message": model.String("the route {path} does not work: {vars.detail}"),
 		"delay": model.Duration(5 * time.Minute), "close_after": model.Duration(0),
 	},
-	"nobody-on-call": {
+	NobodyOnCall: {
 		"watch": model.String("/rotas/*:problem"), "when": model.String(`kind == "rota" && value != ""`),
 		"severity": model.String("critical"), "message": model.String("nobody is on call for {path}: {value}"),
 		"delay": model.Duration(10 * time.Second), "close_after": model.Duration(0),
@@ -316,7 +317,7 @@ func Settings(name string, scope model.Path) []store.Setting {
 // ValueIn is Value for the definition of a scope, since a tenant's definitions watch its own folders.
 func ValueIn(scope model.Path, name, setting string) (model.Value, bool) {
 	v, given := Value(name, setting)
-	if slices.Contains([]string{DeviceCutOff, DeskFailing, PolicyFailing}, name) && setting == "watch" && !scope.IsRoot() {
+	if slices.Contains([]string{DeviceCutOff, DeskFailing, PolicyFailing, NobodyOnCall}, name) && setting == "watch" && !scope.IsRoot() {
 		v = model.String(scope.String() + v.Text())
 	}
 	return v, given

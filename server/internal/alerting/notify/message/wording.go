@@ -22,10 +22,10 @@ const (
 	SettingConsoleURL = "console_url"
 )
 
-const (
-	noConsole     = "none"
-	maxTitleBytes = 250
-)
+// NoConsole is the value of console_url that leaves links out.
+const NoConsole = "none"
+
+const maxTitleBytes = 250
 
 // Wording is how a channel words notifications. The title and the text are plain text, which the
 // sender escapes. The zero value is the default wording in UTC, without links.
@@ -64,7 +64,7 @@ func NewWording(get func(name string) model.Value) (w Wording, err error) {
 // ParseConsole validates the setting console_url, and returns it without a final slash.
 func ParseConsole(text string) (string, error) {
 	const hint = "write it like https://banyan.example.com, or none"
-	if text == "" || text == noConsole {
+	if text == "" || text == NoConsole {
 		return text, nil
 	}
 	address, err := url.Parse(text)
@@ -127,7 +127,7 @@ func (w Wording) linked(n *Notification) *Notification {
 	if console == "" && w.OwnConsole != nil {
 		console = w.OwnConsole()
 	}
-	if console == "" || console == noConsole {
+	if console == "" || console == NoConsole {
 		return &linked
 	}
 	linked.Link = console + "/#/alerts"
