@@ -64,3 +64,25 @@ test('add a tenant, whose administrator adds a device, a user and a probe', asyn
   await expect(probe).toHaveCount(0);
   await net.at('hq', 'tenants', 'remove', 'acme');
 });
+
+test('a tenant opens an incident, and adds a policy', async ({ net, visit }) => {
+  const password = await net.at('hq', 'tenants', 'add', 'initech');
+  writeFileSync(join(net.dir, 'secrets', 'hq.initech.admin'), password.trim());
+  await net.at('hq', 'create', '/tenants/initech/procedures/leak', 'procedure', 'steps=Close the valve');
+
+  const page = await visit('incidents', 'initech.admin');
+  await button(page, /^Open (an )?incident/)
+    .first()
+    .click();
+  await fill(page, { Title: 'No water' });
+  await page.getByLabel('Procedure').selectOption('leak');
+  await submit(page, 'Open incident');
+  await expect(page.getByText('Close the valve')).toBeVisible();
+
+  await go(page, 'incident-policies');
+  await button(page, 'Add incident policy').click();
+  await fill(page, { Label: 'Pumps' });
+  await submit(page, 'Add incident policy');
+  await expect.poll(() => net.at('hq', 'ls', '/tenants/initech/incident-policies')).toContain('pumps');
+  await net.at('hq', 'call', '/tenants/initech:delete', 'name=initech');
+});

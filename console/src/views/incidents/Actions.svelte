@@ -7,6 +7,7 @@
   import { parent, within } from '../../format/paths';
   import { alerts } from '../../state/alerts.svelte';
   import { openDialog } from '../../state/overlays.svelte';
+  import { session } from '../../state/session.svelte';
   import { zone } from '../../state/zone.svelte';
   import Failure from '../../ui/Failure.svelte';
   import Icon from '../../ui/Icon.svelte';
@@ -58,7 +59,7 @@
       ...(awaitsResponse(incident) || pages ? [acknowledge] : []),
       ...(expectedState(incident) === 'mitigated' ? [] : [mitigate]),
       resolve,
-      change('Escalate…', 'escalate', 'escalate'),
+      ...(session.tenant ? [] : [change('Escalate…', 'escalate', 'escalate')]),
       incident.ticket_detail?.desk
         ? change('Release the ticket…', 'desk', 'release-ticket')
         : item('Hand over to a desk…', 'desk', () => openDialog(DeskDialog, { incident })),
