@@ -156,6 +156,9 @@ func tryDesks(t *testing.T, c *cloud) {
 	c.ok(acme.token, "create "+acme.home+"/desks/it desk", settings...)
 	c.refuses(notAllowed, acme.token, "call "+acme.home+"/desks/it:test") // a wide entry does not cover the node's host
 	c.until(acme.home+"/alerts/desk-failing:watch", "/tenants/acme/desks/*:state")
+	if file := c.awaitAnswer(acme.token, "/export"+acme.home, "desks/it"); strings.Contains(file, "desks/*:state") {
+		t.Errorf("a settings file has the unchanged watch of a built-in definition: %s", file)
+	}
 	c.ok(c.token, "set /tenants/acme:allow", address)
 
 	id := c.openIncident(acme.token, `{"title":"No water"}`)

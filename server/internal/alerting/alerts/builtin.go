@@ -8,8 +8,8 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/alerting/alerts/series"
-	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/releases"
 	"banyan/store"
 	"banyan/tree"
@@ -51,7 +51,11 @@ func implied(c *tree.Context, setting string) bool {
 	case settingAuthor, settingPrincipal, settingBuiltin:
 		return true
 	}
-	v, given := builtin.ValueIn(checks.Scope(c.Path), name, setting)
+	scope := model.Root
+	if home := c.Path.Parent().Parent(); home.Parent().Base() == isolation.Root.Base() { // here, or on a worker
+		scope, _ = isolation.Root.Child(home.Base())
+	}
+	v, given := builtin.ValueIn(scope, name, setting)
 	return given && v.Equal(c.SettingNamed(setting))
 }
 

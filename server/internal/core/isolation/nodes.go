@@ -26,7 +26,7 @@ func EgressSparingNodes(in controller.View, path model.Path) *egress.List {
 		if link.SettingNamed("role").Text() != "provider" {
 			continue
 		}
-		for _, address := range controller.SplitList(link.SettingNamed("addresses").Text()) {
+		for _, address := range controller.SplitList(link.SettingNamed("addresses").Text() + "," + link.SettingNamed("peer_members").Text()) {
 			if !strings.Contains(address, "://") {
 				address = "//" + address
 			}
