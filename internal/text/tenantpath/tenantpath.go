@@ -38,8 +38,8 @@ func HomeOf(context model.Path) (model.Path, bool) {
 }
 
 // Resolve returns a setting's value with each path as a node has it that sees the tenant at home. A path
-// may be relative to the home, or as the tenant's worker or a node above it shows it. Patterns that begin
-// with a wildcard, and paths of other tenants, stay as they are.
+// may be relative to the home, or as the tenant's worker or a node above it shows it. Patterns that already
+// reach into the home, such as /**, and paths of other tenants, stay as they are.
 func Resolve(v model.Value, home model.Path) model.Value {
 	if to, isRef := v.Ref(); isRef {
 		if path, err := model.ParsePath(resolve(to.Path.String(), home)); err == nil {
@@ -86,8 +86,10 @@ func resolve(path string, home model.Path) string {
 		return home.String() + below
 	}
 	first, _, _ := strings.Cut(path[1:], "/")
-	switch {
-	case first == "", first == "tenants", first == "workers", strings.Contains(first, "*"):
+	if first == "" || first == "tenants" || first == "workers" {
+		return path
+	}
+	if pattern, err := model.ParsePattern(path); strings.Contains(first, "*") && (err != nil || pattern.MayMatchBelow(home)) {
 		return path
 	}
 	return home.String() + path

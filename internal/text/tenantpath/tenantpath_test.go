@@ -11,7 +11,7 @@ var acme = model.MustPath("/tenants/acme")
 
 // In these texts, ~ marks where the home belongs.
 var resolved = []string{
-	"~/devices/*:speed", "~/channels/noc, ~/rotas/ops", "15m ~/rotas/ops:next,1h ~/users/acme.ann", "~/hall/plan", "/**, ~/sites/*",
+	"~/devices/*:speed", "~/channels/noc, ~/rotas/ops", "15m ~/rotas/ops:next,1h ~/users/acme.ann", "~/hall/plan", "~/*/pump", "/**, ~/sites/*",
 	"set ~/devices/pump:setpoint 0", "call ~/devices/pump:load file=/etc/recipe", "Read /var/log => set ~/devices/pump:on false",
 	`path == "~/devices/web" && fields.url == "/devices/list"`, `path.below("~/hall") && !message.contains("/devices")`,
 	`sum(power{path=~"~/devices/a.*|~/devices/b"}) / 1000`, `power = sum(values("~/devices/*:power"))/2`,
