@@ -34,8 +34,8 @@ test('a tenant on a worker sees paths from its home, and sets up a rota', async 
 
     const page = await net.signIn(browser, 'front', 'acme.admin');
     const showsNoHome = async (name: string) => {
-      await expect(page.locator('body')).not.toContainText(/tenants|workers|\bw1\b/, { useInnerText: true });
       await inspect(page, `tenant ${name}`);
+      expect.soft(await page.locator('body').innerText(), name).not.toMatch(/tenants|workers|\bw1\b/);
     };
 
     await go(page, 'alerts');
@@ -48,6 +48,12 @@ test('a tenant on a worker sees paths from its home, and sets up a rota', async 
     await expect(page.getByLabel('Watch', { exact: true })).toHaveValue('/devices/*:setpoint');
     await expect(page.getByText('matches 1 variable: /devices/pump:setpoint')).toBeVisible();
     await showsNoHome('tree');
+
+    for (const view of ['situation', 'devices', 'events', 'definitions', 'coverage']) {
+      await go(page, view);
+      await expect(page.getByRole('main')).toContainText(/pump|hot|1 device/i);
+      await showsNoHome(view);
+    }
 
     await go(page, 'oncall');
     await button(page, 'Add rota').click();

@@ -6,6 +6,7 @@
   import type { FieldSpec, Kind } from '../api/types';
   import { lossesOf } from '../api/withdrawal';
   import { withoutCommands } from '../format/hints';
+  import { fromHome } from '../format/home';
   import { join, slug } from '../format/paths';
   import { openDialog, toast, toastFailure } from '../state/overlays.svelte';
   import { useSites } from '../state/overview.svelte';
@@ -182,7 +183,7 @@
             />
           </label>
         </div>
-        <p class="hint path">Its path will be <code>{name ? path : `${join(site, folder)}/…`}</code></p>
+        <p class="hint path">Its path will be <code>{fromHome(name ? path : `${join(site, folder)}/…`)}</code></p>
         <Folded {...fields} {field} invalid={action.problem?.field} />
         {#if routable}
           <label class="choice">

@@ -23,7 +23,9 @@
     {#if offers('/')}<option value="/">{root ?? `${sites.titleOf(session.nodeName)} (this node)`}</option>{/if}
     {#each sites.remote.filter((one) => offers(one.path)) as one (one.via?.join())}
       <option value={one.path}>
-        {sites.title(one)}{sites.title(one) === one.name ? '' : ` (${one.name})`}{one.stale ? ', unreachable' : ''}
+        {sites.title(one)}{sites.title(one) === one.name || session.tenant ? '' : ` (${one.name})`}{one.stale
+          ? ', unreachable'
+          : ''}
       </option>
     {/each}
     {#if folders.length}
