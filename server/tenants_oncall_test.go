@@ -11,11 +11,12 @@ var _ = inTenants("on-call", tenantFeature{
 	plant: func(c *cloud, victim tenant) []string {
 		user := strings.TrimPrefix(victim.own, "/tenants/") + ".admin"
 		c.setContact(victim.token, "", `{"ntfy": "`+secretWord+`"}`)
-		c.ok(victim.token, "create "+victim.home+"/channels/pager webhook", "url=http://127.0.0.1:1/"+secretWord, "preset=ntfy", "personal=true", "enabled=false")
+		c.ok(victim.token, "create "+victim.home+"/channels/pager webhook", "url=http://127.0.0.1:1/"+secretWord, "preset=ntfy", "personal=true")
 		c.ok(victim.token, "create "+victim.home+"/channels/watchdog heartbeat", "url=http://127.0.0.1:1/"+secretWord, "enabled=false")
 		c.ok(victim.token, "create "+victim.home+"/rotas/"+secretWord+" rota", "users="+user)
 		c.ok(victim.token, "create "+victim.home+"/rotas/ops rota", "users="+user)
-		c.until(victim.own+":state", "ok")
+		c.until(victim.home+"/rotas/ops:on_call", user)
+		c.until(victim.home+"/alerts/nobody-on-call:enabled", "true")
 		return []string{victim.home + "/rotas/ops", victim.home + "/channels/watchdog"}
 	},
 	try: tryOnCall,
