@@ -88,6 +88,7 @@ var withSecrets = map[string][]model.Argument{
 	"ldap":         {textArgument("url", "ldaps://127.0.0.1:1"), textArgument("base_dn", "dc=test"), {Name: "enabled", Value: model.Bool(false)}},
 	"oidc":         {textArgument("issuer", "http://127.0.0.1:1"), textArgument("client_id", "c"), textArgument("redirect_url", "http://127.0.0.1:1/")},
 
+	"tenant-sign-on":   {textArgument("issuer", "http://127.0.0.1:1"), textArgument("client_id", "c"), textArgument("redirect_url", "http://127.0.0.1:1/?tenant=sso")},
 	"fleet-assignment": {textArgument("sites", "/sites/*"), textArgument("file", "contexts: {/a: {kind: folder}}")},
 
 	"queue": {textArgument("push_url", "http://127.0.0.1:1/")}, // it stays empty, and pushes nothing
@@ -211,6 +212,9 @@ func (r *running) giveSecrets(t *testing.T, found canaries) {
 			path = model.MustPath("/sinks/" + kind)
 		case kind == "ldap":
 			path = model.MustPath("/system/sso/directory")
+		case kind == "tenant-sign-on":
+			r.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/tenants/sso"), Kind: "tenant"})
+			path = model.MustPath("/tenants/sso/sign-on")
 		case kind == "oidc":
 			path = model.MustPath("/system/sso/canary")
 		case withSecrets[kind] == nil:

@@ -236,7 +236,7 @@ func (n *Node) compose(context.Context) error {
 		Tenures: func(d *access.Decider) access.Tenures { return n.authors.Accounts.Tenures(d) },
 	})
 	n.authors = runas.NewRemote(runas.Config{Env: env, Sealer: n.sealer, Decider: n.auth.Policies.Decider, Changed: n.auth.Policies.Changed})
-	n.signIn = signin.New(signin.Config{Env: env, Auth: n.auth, Audit: n.audit, Sealer: n.sealer})
+	n.signIn = signin.New(signin.Config{Env: env, Auth: n.auth, Audit: n.audit, Sealer: n.sealer, Members: func() []string { return n.cluster.Listeners() }})
 	n.acme = acme.New(acme.Config{Env: env, Options: n.cfg.ACME, Sealer: n.sealer})
 	n.jobKeys = push.NewJobKeys()
 	n.router = router.New(router.Config{
@@ -329,7 +329,14 @@ func (n *Node) compose(context.Context) error {
 		Env: env, Router: n.router, Links: n.peers.Links, Fleet: n.fleet, Keys: n.cfg.Upgrades.Keys, TrialLength: n.cfg.Upgrades.TrialLength(), Host: n.cfg.Host,
 	})
 	n.tasks = tasks.New(tasks.Config{Env: env, Router: n.router, Logs: n.logs, History: n.history, Query: n.query, Alerts: n.alerts})
-	n.tunnels = tunnels.New(tunnels.Config{Env: env, Router: n.router, Audit: n.audit, CheckApproved: n.peers.Links.CheckApproved, Members: n.cluster.Listeners})
+	n.tunnels = tunnels.New(tunnels.Config{
+		Env: env, Router: n.router, Audit: n.audit, CheckApproved: n.peers.Links.CheckApproved, Members: n.cluster.Listeners,
+		Ping: func(ctx context.Context, address string) ([]model.Argument, error) {
+			return n.support.Ping(ctx, address)
+		},
+	})
+	n.tenants.Fleet, n.tenants.TunnelRecords = n.fleet, n.tunnels.RecordsIn
+	n.auth.External.Tenants = n.tenants
 	n.router.Tunnels = n.tunnels
 	n.support = support.New(support.Config{
 		Env: env, Router: n.router, Options: &n.cfg.File, Host: n.cfg.Host, KeptLog: n.cfg.KeptLog, Upgrading: n.upgrades.Upgrading,

@@ -101,8 +101,9 @@ var matrixKinds = map[string]matrixEntry{
 	"ldap":    notOverALink,
 	"display": notOverALink, "user": aboutUsers, "role": aboutUsers, "token": aboutUsers, "foreign-user": aboutUsers, "tenant-users": aboutUsers,
 	"status-page": notOverALink, "status-notice": notOverALink,
-	"tenant-probe": {only: "TestTenantManagesItsOwnProbes has it"},
-	"tenant":       {only: "TestTenantReachesNoOtherThroughItsContexts has it"},
+	"tenant-sign-on": {only: "TestTenantFeatures has it"},
+	"tenant-probe":   {only: "TestTenantManagesItsOwnProbes has it"},
+	"tenant":         {only: "TestTenantReachesNoOtherThroughItsContexts has it"},
 }
 
 // matrixArguments are given to the functions that need them. The key is KIND:FUNCTION or FUNCTION.

@@ -261,7 +261,7 @@ func (p *placement) trySupport() {
 		}
 	}
 
-	for _, function := range []string{tunnel.FunctionOpen, tunnel.FunctionRead, tunnel.FunctionWrite, tunnel.FunctionClose} {
+	for _, function := range []string{tunnel.FunctionOpen, tunnel.FunctionRead, tunnel.FunctionWrite, tunnel.FunctionClose, "tunnel_ping"} {
 		_, hidden := p.command(p.user, p.fill("call {root}"+hiddenDevice+":"+function))
 		_, missing := p.command(p.user, p.fill("call {root}/devices/missing:"+function))
 		if hidden == "" || strings.ReplaceAll(hidden, secretWord, "missing") != missing {

@@ -29,9 +29,10 @@ type providerNode struct {
 
 const redirectURL = "https://console.test/"
 
-func startProviderNode(t *testing.T) *providerNode {
+// startProvider starts the provider, with one client.
+func startProvider(t *testing.T, redirect string) (issuer string, process *os.Process) {
 	const dir = "../console/tests/provider"
-	cmd := exec.CommandContext(t.Context(), needs.Program(t, "node"), dir+"/provider.js", redirectURL)
+	cmd := exec.CommandContext(t.Context(), needs.Program(t, "node"), dir+"/provider.js", redirect)
 	if _, err := os.Stat(dir + "/node_modules"); err != nil {
 		if output, err := exec.CommandContext(t.Context(), "npm", "ci", "--prefix", dir).CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, output)
@@ -44,10 +45,15 @@ func startProviderNode(t *testing.T) *providerNode {
 	}
 	t.Cleanup(func() { _ = cmd.Wait() })
 
-	n := &providerNode{signInNode: startSignInNode(t, nil), process: cmd.Process}
-	for lines := bufio.NewScanner(output); n.issuer == "" && lines.Scan(); {
-		_, n.issuer, _ = strings.Cut(lines.Text(), "issuer ")
+	for lines := bufio.NewScanner(output); issuer == "" && lines.Scan(); {
+		_, issuer, _ = strings.Cut(lines.Text(), "issuer ")
 	}
+	return issuer, cmd.Process
+}
+
+func startProviderNode(t *testing.T) *providerNode {
+	n := &providerNode{signInNode: startSignInNode(t, nil)}
+	n.issuer, n.process = startProvider(t, redirectURL)
 	for _, role := range []string{"operators", "viewers"} {
 		n.ok(n.token, "create /roles/"+role+" role")
 	}
@@ -60,26 +66,38 @@ func startProviderNode(t *testing.T) *providerNode {
 
 // setPeople replaces the provider's accounts. It takes the groups of each name.
 func (n *providerNode) setPeople(groups map[string][]string) {
-	n.t.Helper()
+	putPeople(n.t, n.issuer, groups)
+}
+
+func putPeople(t *testing.T, issuer string, groups map[string][]string) {
+	t.Helper()
 	people := map[string]claimSet{}
 	for name := range groups {
 		people[name] = claimsOf(name, name, groups[name]...)
 	}
 	body, _ := json.Marshal(people)
-	response, err := http.Post(n.issuer+"/people", "application/json", strings.NewReader(string(body)))
+	response, err := http.Post(issuer+"/people", "application/json", strings.NewReader(string(body)))
 	if err != nil {
-		n.t.Fatal(err)
+		t.Fatal(err)
 	}
 	_ = response.Body.Close()
 }
 
-// signIn goes through the provider's pages as a browser would, and returns a session.
 func (n *providerNode) signIn(name string) string {
 	n.t.Helper()
-	service := apiv1connect.NewSsoServiceClient(n.client, n.url())
-	begun, err := service.BeginSso(n.t.Context(), &apiv1.BeginSsoRequest{Provider: "corp"})
+	token, err := signInAt(n.t, apiv1connect.NewSsoServiceClient(n.client, n.url()), "corp", name)
 	if err != nil {
-		n.t.Fatal(err)
+		n.t.Fatalf("%v\n%s", err, strings.Join(n.audited(0), "\n"))
+	}
+	return token
+}
+
+// signInAt goes through the provider's pages as a browser would, and returns a session.
+func signInAt(t *testing.T, service apiv1connect.SsoServiceClient, provider, name string) (string, error) {
+	t.Helper()
+	begun, err := service.BeginSso(t.Context(), &apiv1.BeginSsoRequest{Provider: provider})
+	if err != nil {
+		return "", err
 	}
 
 	var back *url.URL
@@ -95,15 +113,12 @@ func (n *providerNode) signIn(name string) string {
 	}}
 	response, err := browser.Get(begun.GetUrl())
 	if err != nil {
-		n.t.Fatal(err)
+		t.Fatal(err)
 	}
 	_ = response.Body.Close()
 
-	session, err := service.FinishSso(n.t.Context(), &apiv1.FinishSsoRequest{Flow: begun.GetFlow(), Response: back.RawQuery})
-	if err != nil {
-		n.t.Fatalf("%v\n%s", err, strings.Join(n.audited(0), "\n"))
-	}
-	return session.GetToken()
+	session, err := service.FinishSso(t.Context(), &apiv1.FinishSsoRequest{Flow: begun.GetFlow(), Response: back.RawQuery})
+	return session.GetToken(), err
 }
 
 // review lets a review become due, and waits for the provider's problem to contain a text.

@@ -33,6 +33,7 @@ var connecting = map[string][]string{
 	"prometheus-targets": {"url=http://localhost:TCP/targets"},
 	"snmp":               {"address=localhost:UDP", "address=localhost:UDP version=3 user=monitor"},
 	"sql":                {"url=postgres://localhost:TCP user=u", "url=mysql://localhost:TCP user=u"},
+	"tenant-sign-on":     {"issuer=http://localhost:TCP client_id=c redirect_url=https://console.test/?tenant=acme"},
 	"tcp":                {"address=localhost:TCP"},
 	"webhook":            {"url=http://localhost:TCP/"},
 	"zabbix":             {"address=localhost:TCP"},
@@ -115,6 +116,9 @@ func TestTenantReachesOnlyItsAllowList(t *testing.T) {
 				p := pointed{kind, fmt.Sprintf("%s/devices/%s-%d", acme.home, kind, i), hits}
 				if kind == "desk" {
 					p.path = acme.home + "/desks/it"
+				}
+				if kind == isolation.KindSignOn {
+					p.path = acme.own + "/sign-on"
 				}
 				settings = strings.NewReplacer("TCP", tcp, "UDP", udp).Replace(settings)
 				if c.kinds.IsDevice(kind) {

@@ -221,6 +221,7 @@ var topics = map[string]string{
 	"kind/nats-sink":           "reference/sinks#nats-jetstream",
 	"kind/node":                "reference/operations",
 	"kind/ldap":                "reference/ldap",
+	"kind/tenant-sign-on":      "reference/sign-in#for-a-tenant",
 	"kind/oidc":                "reference/sign-in#single-sign-on",
 	"kind/open-alert":          "reference/alerts#life-cycle",
 	"kind/parquet-sink":        "reference/sinks#parquet-files",

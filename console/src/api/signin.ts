@@ -4,7 +4,8 @@ import { Problem, send } from './http';
 export interface Provider {
   name: string;
   label: string;
-  redirectUrl: string;
+  /** Not known for a tenant's provider. */
+  redirectUrl?: string;
 }
 
 export interface TotpState {
@@ -29,8 +30,18 @@ export const totp = {
   remove: (password: string, code: string) => rpc('TotpService/RemoveTotp', { password, code }),
 };
 
-export const providers = async (signal: AbortSignal) =>
-  (await rpc<{ providers?: Provider[] }>('SsoService/ListSsoProviders', {}, signal)).providers ?? [];
+/** The node lists no tenants. A browser learns of one from its sign-in address, which ends in ?tenant=NAME. */
+const TENANT = 'banyan.tenant';
+
+function tenantProviders(): Provider[] {
+  const tenant = new URLSearchParams(location.search).get('tenant') ?? localStorage.getItem(TENANT) ?? '';
+  return /^[a-z0-9][a-z0-9-]{0,39}$/.test(tenant) ? [{ name: `tenant:${tenant}`, label: tenant }] : [];
+}
+
+export const providers = async (signal: AbortSignal) => [
+  ...tenantProviders(),
+  ...((await rpc<{ providers?: Provider[] }>('SsoService/ListSsoProviders', {}, signal)).providers ?? []),
+];
 
 /** Only this tab holds the flow, so a response that somebody else sends as a link signs nobody in. */
 const PENDING = 'banyan.sso';
@@ -40,7 +51,7 @@ const PENDING = 'banyan.sso';
  * that happens in a new tab, so that this one keeps its form.
  */
 export async function beginSso({ name, redirectUrl }: Provider, aside = false): Promise<void> {
-  if (new URL(redirectUrl).origin !== location.origin) {
+  if (redirectUrl && new URL(redirectUrl).origin !== location.origin) {
     throw new Problem({ detail: 'Single sign-on is set up for another address', remedy: `open ${redirectUrl}` });
   }
   const tab = aside ? open() : window;
@@ -58,9 +69,9 @@ export async function beginSso({ name, redirectUrl }: Provider, aside = false): 
 /** Takes a provider's response out of the address bar and the history. */
 export function takeResponse(): { query: string; forTerminal: boolean } | undefined {
   const query = location.search.slice(1);
-  const state = new URLSearchParams(query).get('state');
+  const { state, tenant } = Object.fromEntries(new URLSearchParams(query));
   if (!state) return undefined;
-  history.replaceState(null, '', location.pathname);
+  history.replaceState(null, '', location.pathname + (tenant ? `?${new URLSearchParams({ tenant })}` : ''));
   return { query, forTerminal: state.startsWith('cli.') };
 }
 
@@ -77,5 +88,7 @@ export async function finishSso(response: string): Promise<Pending> {
   sessionStorage.removeItem(PENDING);
   if (!pending) throw new Problem({ detail: 'This sign-in was not started in this tab', remedy: 'sign in again' });
   await send('POST', 'console/session', { body: { flow: pending.flow, response } });
+  const tenant = new URLSearchParams(response).get('tenant');
+  if (tenant) localStorage.setItem(TENANT, tenant); // for links in messages, which do not name it
   return pending;
 }

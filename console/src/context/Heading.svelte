@@ -173,11 +173,12 @@
         run: () => loadDialog(import('../forms/support/SupportDialog.svelte'), { root, name: of }),
       });
     }
-    if (supports && context && isDevice(context))
+    if ((supports || reachedBy) && context && isDevice(context))
       list.push({
         label: 'Test the network…',
         icon: 'discover',
-        run: () => loadDialog(import('../forms/support/NetworkTestDialog.svelte'), { root, path, name }),
+        run: () =>
+          loadDialog(import('../forms/support/NetworkTestDialog.svelte'), { root, path, name, onlyPing: !supports }),
       });
     if (reachedBy)
       list.push({

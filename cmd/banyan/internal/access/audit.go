@@ -18,6 +18,7 @@ import (
 // auditFlags filter the audit log.
 type auditFlags struct {
 	who, operation, path, outcome, since, until string
+	tenant                                      string
 	limit                                       int64
 	after, before                               int64
 	wide                                        bool
@@ -42,6 +43,7 @@ func newAudit(c *cli.Invocation) *cobra.Command {
 		Short: "Show and verify the audit log",
 		Long: `Show a node's audit log, newest last: sets, calls, creations, removals, denials and logins.
 A request that arrived over a link names the user and the node that vouched for them.
+A tenant's administrator sees the tenant's own log.
 
 --since and --until take a timestamp such as 2026-01-02T15:04:05Z, or an age such as 2h or
 7d. The table truncates long values; --json does not.`,
@@ -60,6 +62,7 @@ A request that arrived over a link names the user and the node that vouched for 
 		},
 	}
 	flags := cmd.Flags()
+	flags.StringVar(&f.tenant, "tenant", "", "show this tenant's own audit log, as its administrators see it")
 	flags.StringVar(&f.who, "who", "", "filter by user; alice also matches alice@hq")
 	flags.StringVar(&f.operation, "operation", "", "filter by operation: "+strings.Join(auditOperations, ", "))
 	flags.StringVar(&f.path, "path", "", "filter by this path and everything below it")
@@ -107,7 +110,7 @@ func showAudit(ctx context.Context, c *cli.Invocation, client *cli.Client, f *au
 	if err != nil {
 		return err
 	}
-	answer, err := client.System(ctx, "audit", given)
+	answer, err := client.CallOfTenant(ctx, f.tenant, "/users", "audit", given)
 	if err != nil {
 		return err
 	}

@@ -33,7 +33,9 @@ node are the last known. MANAGED says whether a site has opted in to assignments
 				return err
 			}
 			defer stop()
-			rows, err := allPages(ctx, client, model.Address{Path: model.MustPath("/system"), Name: "inventory"}, "nodes")
+			rows, err := joinPages("nodes", func(texts map[string]string) (*apiv1.CallResponse, error) {
+				return client.CallOfTenant(ctx, "", "", "inventory", texts)
+			})
 			if err != nil {
 				return err
 			}
@@ -72,9 +74,15 @@ node are the last known. MANAGED says whether a site has opted in to assignments
 }
 
 // allPages calls a function that returns a table in pages.
-func allPages(ctx context.Context, client *cli.Client, function model.Address, name string) (all cli.ResultTable, err error) {
+func allPages(ctx context.Context, client *cli.Client, function model.Address, name string) (cli.ResultTable, error) {
+	return joinPages(name, func(texts map[string]string) (*apiv1.CallResponse, error) {
+		return client.Call(ctx, function, cli.Named{Texts: texts})
+	})
+}
+
+func joinPages(name string, call func(texts map[string]string) (*apiv1.CallResponse, error)) (all cli.ResultTable, err error) {
 	for offset := ""; offset != "0"; {
-		answer, err := client.Call(ctx, function, cli.Named{Texts: cli.Texts("offset", offset)})
+		answer, err := call(cli.Texts("offset", offset))
 		if err != nil {
 			return all, err
 		}

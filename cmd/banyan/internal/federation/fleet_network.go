@@ -1,12 +1,14 @@
 package federation
 
 import (
+	"slices"
 	"strings"
 	"time"
 
 	"banyan/access"
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/model"
+	"banyan/proto/apiv1"
 
 	"github.com/spf13/cobra"
 )
@@ -24,20 +26,17 @@ func newNetworkTest(c *cli.Invocation, use, short, examplePort string) *cobra.Co
 	words := strings.Fields(use)
 	cmd := &cobra.Command{
 		Use: use, Short: short, Args: cobra.ExactArgs(len(words) - 1),
-		Long:    short + `. The exit code is 1 if the test fails. The rights are` + "\n" + `those of "banyan fleet restart".`,
+		Long:    short + `. The exit code is 1 if the test fails. The rights are` + "\n" + `those of "banyan fleet restart". Whoever may open a tunnel to a device may also ping it.`,
 		Example: "  banyan fleet " + words[0] + " /sites/berlin/devices/switch1" + examplePort,
 	}
 	address := cmd.Flags().String("address", "", "test this `IP` address, which the site lists for tunnels; DEVICE is then the site")
 	cmd.RunE = onSite(c, func(cmd *cobra.Command, s *site, port []string) error {
-		device := ""
-		if *address == "" {
-			device = s.root.String()
-			if err := s.useEnclosingNode(cmd); err != nil {
-				return err
-			}
+		device := s.root
+		answer, err := s.checkNetwork(cmd, words[0], *address, strings.Join(port, ""))
+		isRefused := model.KindOf(err) == model.KindDenied || model.KindOf(err) == model.KindNotFound
+		if isRefused && words[0] == "ping" && *address == "" {
+			answer, err = s.pingWithTunnelRights(cmd, device, err)
 		}
-		answer, err := s.call(cmd.Context(), time.Minute, access.FunctionCheckNetwork,
-			"test", words[0], "device", device, "address", *address, "port", strings.Join(port, ""))
 		if err != nil {
 			return err
 		}
@@ -57,6 +56,28 @@ func newNetworkTest(c *cli.Invocation, use, short, examplePort string) *cobra.Co
 		return err
 	})
 	return cmd
+}
+
+func (s *site) checkNetwork(cmd *cobra.Command, test, address, port string) (*apiv1.CallResponse, error) {
+	device := ""
+	if address == "" {
+		device = s.root.String()
+		if err := s.useEnclosingNode(cmd); err != nil {
+			return nil, err
+		}
+	}
+	return s.call(cmd.Context(), time.Minute, access.FunctionCheckNetwork, "test", test, "device", device, "address", address, "port", port)
+}
+
+// pingWithTunnelRights pings a device for a user who may open a tunnel to it. For others, the refusal stands.
+func (s *site) pingWithTunnelRights(cmd *cobra.Command, device model.Path, refusal error) (*apiv1.CallResponse, error) {
+	ctx, stop := s.client.Within(cmd.Context(), s.timeout+time.Minute)
+	defer stop()
+	answer, err := s.client.Call(ctx, model.Address{Path: device, Name: "tunnel_ping"}, cli.Named{})
+	if slices.Contains([]model.ErrorKind{model.KindDenied, model.KindNotFound, model.KindInvalid}, model.KindOf(err)) {
+		return nil, refusal
+	}
+	return answer, err
 }
 
 func stepsTable(steps *cli.ResultTable) *cli.Table {

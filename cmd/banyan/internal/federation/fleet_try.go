@@ -65,7 +65,7 @@ The exit code is 5 if a site is partial or unknown. It waits up to two minutes, 
 				return &model.Error{Kind: model.KindNotFound, Detail: path.String() + " does not exist, or cannot be tried", Remedy: "to try a new assignment, give --sites and --file"}
 			}
 			if isNew {
-				answer, err = client.System(ctx, "try_assignment", given)
+				answer, err = client.CallOfTenant(ctx, "", "", "try_assignment", given)
 			}
 			if err != nil {
 				return err

@@ -9,13 +9,14 @@ import (
 )
 
 func newTunnelRecords(c *cli.Invocation) *cobra.Command {
-	var since, until string
+	var since, until, tenant string
 	var asCSV bool
 	cmd := &cobra.Command{
 		Use:   "records [PATH]",
 		Short: "List who has used tunnels, when, and for how many bytes",
 		Long: `List the tunnels that this node's audit log has, oldest first. PATH limits them to the devices of a
-site or a tenant. Refusals are in "banyan audit --operation tunnel".`,
+site or a tenant. Refusals are in "banyan audit --operation tunnel". A tenant's administrator sees
+the tunnels into the tenant's network.`,
 		Example: "  banyan tunnels records /sites/berlin --since 30d --csv > berlin.csv",
 		Args:    cobra.MaximumNArgs(1),
 	}
@@ -27,7 +28,7 @@ site or a tenant. Refusals are in "banyan audit --operation tunnel".`,
 			}
 		}
 		maps.DeleteFunc(given, func(_, text string) bool { return text == "" })
-		all, err := readTunnelRecords(c, cmd, given)
+		all, err := readTunnelRecords(c, cmd, tenant, given)
 		switch {
 		case err != nil:
 			return err
@@ -49,18 +50,19 @@ site or a tenant. Refusals are in "banyan audit --operation tunnel".`,
 	}
 	cmd.Flags().StringVar(&since, "since", "", "only those that began since this time, or this long ago")
 	cmd.Flags().StringVar(&until, "until", "", "only those that began before this time, or this long ago")
+	cmd.Flags().StringVar(&tenant, "tenant", "", "list this tenant's own records, as its administrators see them")
 	cmd.Flags().BoolVar(&asCSV, "csv", false, "print CSV")
 	return cmd
 }
 
-func readTunnelRecords(c *cli.Invocation, cmd *cobra.Command, given map[string]string) (all cli.ResultTable, err error) {
+func readTunnelRecords(c *cli.Invocation, cmd *cobra.Command, tenant string, given map[string]string) (all cli.ResultTable, err error) {
 	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return all, err
 	}
 	defer stop()
 	for {
-		answer, err := client.System(ctx, "tunnel_records", given)
+		answer, err := client.CallOfTenant(ctx, tenant, "/users", "tunnel_records", given)
 		page := cli.TableOf(answer, "tunnels")
 		all.Names = page.Names
 		all.Types = page.Types

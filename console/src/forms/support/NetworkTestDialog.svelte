@@ -9,7 +9,15 @@
   import Dialog from '../../ui/Dialog.svelte';
   import Status from '../../ui/Status.svelte';
 
-  let { root, path, name, close }: { root: string; path?: string; name: string; close: () => void } = $props();
+  interface Props {
+    root: string;
+    path?: string;
+    name: string;
+    /** For a user who may open a tunnel to the device, which allows a ping and no other test. */
+    onlyPing?: boolean;
+    close: () => void;
+  }
+  let { root, path, name, onlyPing = false, close }: Props = $props();
 
   const TESTS = { ping: 'Ping', traceroute: 'Traceroute', lookup: 'DNS lookup', port: 'TCP port' };
   const action = new Action();
@@ -20,6 +28,10 @@
 
   async function run() {
     result = undefined;
+    if (onlyPing) {
+      result = await ask(`${path}:tunnel_ping`);
+      return;
+    }
     result = await ask(`${join(root, 'system')}:check_network`, {
       test,
       ...(path ? { device: path } : { address: address.trim() }),
@@ -44,7 +56,7 @@
   {/if}
   <label class="field">
     <span>Test</span>
-    <select class="input" bind:value={test} onchange={() => (result = undefined)}>
+    <select class="input" bind:value={test} disabled={onlyPing} onchange={() => (result = undefined)}>
       {#each Object.entries(TESTS) as [value, label] (value)}<option {value}>{label}</option>{/each}
     </select>
   </label>

@@ -5,6 +5,7 @@
   import { fromLocalInput } from '../../format/time';
   import { toneOf } from '../../format/tones';
   import { toast, toastFailure } from '../../state/overlays.svelte';
+  import { session } from '../../state/session.svelte';
   import Empty from '../../ui/Empty.svelte';
   import Loaded from '../../ui/Loaded.svelte';
   import { Sort } from '../../ui/sort.svelte';
@@ -15,6 +16,7 @@
   /** With a path it is the short form for one context. */
   let { path }: { path?: string } = $props();
 
+  const address = $derived(session.tenant ? `${session.tenant.path}/users:audit` : '/system:audit');
   let who = $state('');
   let outcome = $state('');
   let filters = $state({ path: '', operation: '', since: '', until: '' });
@@ -35,7 +37,7 @@
     const period = { since: instant(filters.since), until: instant(filters.until) };
     const chosen = { who, outcome, path: path ?? filters.path, operation: filters.operation, ...period };
     const texts = Object.entries({ ...chosen, before: pages.at(-1), limit: '200' }).filter(([, value]) => value);
-    const { rows, more } = await ask('/system:audit', Object.fromEntries(texts) as Record<string, string>, signal);
+    const { rows, more } = await ask(address, Object.fromEntries(texts) as Record<string, string>, signal);
     return { rows: records(rows).sort((a, b) => Number(b.seq) - Number(a.seq)), more };
   });
 
@@ -84,7 +86,9 @@
       Until <input class="input fit" type="datetime-local" onchange={(e) => filter('until', e.currentTarget.value)} />
     </label>
     <span class="grow"></span>
-    <button class="button" onclick={() => verify().catch(toastFailure)}>Verify integrity</button>
+    {#if !session.tenant}
+      <button class="button" onclick={() => verify().catch(toastFailure)}>Verify integrity</button>
+    {/if}
   </div>
 {/if}
 <Loaded from={log}>
@@ -104,7 +108,7 @@
             { title: 'Who', by: (r) => r.who },
             { title: 'Outcome', by: (r) => r.outcome },
             { title: 'What', by: (r) => `${r.operation} ${r.path} ${r.name}` },
-            { title: 'Old value', by: (r) => r.old },
+            ...(session.tenant ? [] : [{ title: 'Old value', by: (r: Record<string, string>) => r.old }]),
           ]}
         >
           {#snippet children(row)}
@@ -119,7 +123,7 @@
                 <span class="muted">{row.what}</span>
                 {#if row.operation === 'confirm'}<div class="soft">{row.outcome?.slice(word.length + 2)}</div>{/if}
               </td>
-              <td class="prose muted">{row.old}</td>
+              {#if !session.tenant}<td class="prose muted">{row.old}</td>{/if}
             </tr>
           {/snippet}
         </SortedTable>

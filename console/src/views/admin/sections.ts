@@ -237,7 +237,14 @@ const ALL = {
     needs: ['/tenants/any', 'administer'],
   },
   sessions: administered('Sessions', 'Who is signed in to this node.'),
-  tunnels: administered('Tunnels', 'Connections to devices that begin at this node, pass it or end here.'),
+  tunnels: {
+    ...administered('Tunnels', ''),
+    get about() {
+      return session.tenant
+        ? 'Who has connected to your devices through a tunnel.'
+        : 'Connections to devices that begin at this node, pass it or end here.';
+    },
+  },
   cluster: administered('Cluster', 'The servers that run this node, and take over from each other.'),
   requests: { title: 'Queued requests', about: 'Changes and commands that wait for an unreachable node.' },
   account: { title: 'Your account', about: 'Your password, rights and sessions.' },
@@ -258,6 +265,8 @@ const FOR_TENANTS = [
   'models',
   'removed',
   'tenants',
+  'audit',
+  'tunnels',
 ];
 
 /** Whether the user has a use for a section, at this node or at one of the given sites. */
@@ -265,6 +274,7 @@ export function isOffered(id: SectionId, sites: string[]): boolean {
   const { needs, remote } = SECTIONS[id];
   if (!needs) return true;
   const [path, right] = needs;
+  if (session.tenant && id === 'fleet') return session.can(`${session.tenant.home}/sites`, 'configure');
   if (session.tenant) return FOR_TENANTS.includes(id) && session.can(`${session.tenant.home}/devices`, 'administer');
   if (!path) return session.canAnywhere(right);
   return ['', ...(remote ? sites : [])].some((site) => session.can(site + path, right));

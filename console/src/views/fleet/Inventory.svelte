@@ -5,6 +5,7 @@
   import { localDate } from '../../format/time';
   import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
+  import { session } from '../../state/session.svelte';
   import Loaded from '../../ui/Loaded.svelte';
   import SortedTable from '../../ui/SortedTable.svelte';
   import Status from '../../ui/Status.svelte';
@@ -13,7 +14,10 @@
 
   const SOON = 30 * 86_400_000;
   const SEARCHED = ['name', 'path', 'connection', 'status', 'version', 'platform', 'addresses', 'tags'];
-  const nodes = new Resource((signal) => allRows('/system:inventory', 'nodes', signal), 5000);
+  const nodes = new Resource(
+    (signal) => allRows(`${session.tenant?.path ?? '/system'}:inventory`, 'nodes', signal),
+    5000,
+  );
   const sites = useSites();
   const titleOf = (node: Record<string, string>) => sites.titleOf(node.name ?? '');
   const contextOf = (node: Record<string, string>) =>

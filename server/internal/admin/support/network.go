@@ -80,6 +80,15 @@ func (s *Service) checkNetwork(ctx context.Context, who access.Principal, given 
 	if err != nil {
 		return nil, err
 	}
+	return s.check(ctx, given.Text("test", ""), host, given["port"].Int64())
+}
+
+// Ping runs the test ping for a caller whom another module has authorized.
+func (s *Service) Ping(ctx context.Context, host string) ([]model.Argument, error) {
+	return s.check(ctx, "ping", host, 0)
+}
+
+func (s *Service) check(ctx context.Context, test, host string, port int64) ([]model.Argument, error) {
 	select {
 	case s.checking <- struct{}{}:
 		defer func() { <-s.checking }()
@@ -87,7 +96,7 @@ func (s *Service) checkNetwork(ctx context.Context, who access.Principal, given 
 		return nil, model.Errorf(model.KindExhausted, "%d network tests are running already", maxChecks)
 	}
 
-	r, err := runCheck(ctx, given.Text("test", ""), host, given["port"].Int64())
+	r, err := runCheck(ctx, test, host, port)
 	if err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package tenants
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"banyan/access"
@@ -167,7 +168,11 @@ func (s *Service) provision(ctx context.Context, path model.Path, withUsers bool
 	} else {
 		changes = append(changes, keeper.MissingFolder(&s.Env, path)...)
 	}
-	return s.create(ctx, &tenant, changes)
+	err := s.create(ctx, &tenant, changes)
+	if err == nil && withUsers {
+		_, err = s.noteAuditScope(ctx, &tenant)
+	}
+	return err
 }
 
 // create commits what the node makes in a tenant, unless the tenant is gone.
@@ -202,6 +207,7 @@ func (s *Service) provisionAll(ctx context.Context) error {
 			s.Log.Error("a tenant's folders were not created", "tenant", tenant.Path, "error", err)
 		}
 	})
+	s.noteAuditScopes(ctx)
 	return nil
 }
 
@@ -210,6 +216,9 @@ func (t tenantController) Call(ctx context.Context, at *tree.Context, function s
 	given := controller.ArgumentsOf(arguments)
 	if function == functionAddEvent {
 		return nil, t.addEvent(ctx, at, given)
+	}
+	if slices.ContainsFunc(fleetFunctions, func(f model.Function) bool { return f.Name == function }) {
+		return t.callFleet(ctx, at, function, given, by)
 	}
 	if given.Text("name", "") != at.Path.Base() {
 		return nil, model.Errorf(model.KindInvalid, "to confirm, give name=%s", at.Path.Base())

@@ -16,12 +16,14 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/alerting/oncall"
+	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/federation/enrolment"
+	"banyan/server/internal/federation/fleet"
 	"banyan/tree"
 )
 
@@ -50,12 +52,16 @@ type Service struct {
 	// OnCall and Console, which returns the address of this node's console, must be set before the node starts.
 	OnCall  *oncall.Service
 	Console func() string
+	// Fleet and TunnelRecords, which lists the tunnels in a part of the audit log, must be set then too.
+	Fleet         *fleet.Fleet
+	TunnelRecords func(context.Context, audit.Finder, controller.Arguments) ([]model.Argument, error)
 
-	wakePublisher, wakePlacer, wakeTrimmer, wakeRestorer, wakeProvisioner chan struct{}
+	wakePublisher, wakePlacer, wakeTrimmer, wakeRestorer, wakeProvisioner, wakeAuditor chan struct{}
 
 	placing sync.Mutex // keeps placement and new users from overtaking the deletion of a tenant
 
 	admitting sync.Mutex // held while a tenant's worker is chosen and checked
+	auditing  sync.Mutex // held while the scope of a tenant's audit log is updated
 	linking   sync.Mutex // held while the links and contexts of probes change
 
 	mu          sync.Mutex // guards the rest, and the accounts' fields
@@ -94,6 +100,7 @@ func New(cfg Config) *Service {
 		Config: cfg, accounts: map[model.Path]*account{}, deleted: map[model.Path]bool{},
 		wakePublisher: make(chan struct{}, 1), wakePlacer: make(chan struct{}, 1), wakeTrimmer: make(chan struct{}, 1),
 		wakeRestorer: make(chan struct{}, 1), wakeProvisioner: make(chan struct{}, 1), admitted: map[model.Path]placement{},
+		wakeAuditor: make(chan struct{}, 1),
 	}
 	for _, log := range cfg.Logs.All {
 		log.Admit = s.admitEvents
@@ -107,7 +114,7 @@ func (s *Service) Module() controller.Module {
 		Name: "tenants",
 		Kinds: []controller.Declaration{
 			{Schema: tenantSchema, Kind: controller.Kind{Controller: tenantController{Service: s}, Folder: isolation.Root, Implied: isCopyOfContacts}},
-			{Schema: usersSchema, Kind: controller.Kind{Controller: usersController{Service: s}, Fixed: true, Confidential: true, Shows: map[string]bool{functionList: true}}},
+			{Schema: usersSchema, Kind: controller.Kind{Controller: usersController{Service: s}, Fixed: true, Confidential: true, Shows: map[string]bool{functionList: true, functionAudit: true, functionTunnels: true}}},
 			{Schema: probeSchema, Kind: controller.Kind{Controller: probeController{Service: s}, Folder: model.MustPath("/" + isolation.FolderProbes), Confidential: true}},
 		},
 		Observe: s.observe,
@@ -117,6 +124,7 @@ func (s *Service) Module() controller.Module {
 			s.task("tenant placement", 2*time.Second, s.wakePlacer, s.placeAll),
 			s.task("tenant checks", 10*time.Second, s.wakeRestorer, s.restoreChecks),
 			s.task("tenant probes", 10*time.Second, s.wakeProvisioner, s.provisionProbes),
+			s.task("tenant audit logs", time.Minute, s.wakeAuditor, s.noteAuditScopes),
 			s.task("tenant storage", 10*time.Second, s.wakeTrimmer, s.trimAll),
 		},
 	}
@@ -179,6 +187,7 @@ func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
 		controller.Signal(s.wakePublisher)
 		controller.Signal(s.wakePlacer)
 		controller.Signal(s.wakeTrimmer)
+		controller.Signal(s.wakeAuditor)
 		controller.Signal(s.wakeRestorer)
 	}
 }

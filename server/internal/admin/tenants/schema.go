@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/federation/links"
@@ -101,7 +102,7 @@ var tenantSchema = model.Schema{
 		variableRefused:  {Name: "events_refused", Type: model.TypeInt64, Description: "Events refused by the quota since the node started."},
 		variableStorage:  {Name: "storage", Type: model.TypeInt64, Unit: "B", Description: "Size of its compacted history, measured every minute."},
 	},
-	Functions: []model.Function{
+	Functions: append([]model.Function{
 		{Name: functionAddEvent, Right: model.RightOperate, Description: "Adds an event of the tenant to the event log. Call it on the tenant's home.",
 			Parameters: []model.Field{
 				text("message", false, "What happened."), text("severity", true, "debug, info (the default), notice, warning, error or critical."),
@@ -109,7 +110,7 @@ var tenantSchema = model.Schema{
 			}},
 		{Name: functionDelete, Right: model.RightAdminister, Local: true, Description: "Removes the tenant with its users, its contexts and their history.",
 			Parameters: []model.Field{text("name", false, "The tenant's name, as a confirmation.")}},
-	},
+	}, fleetFunctions...),
 }
 
 // variableSite is the one variable of a probe that is not its link's.
@@ -172,5 +173,12 @@ var usersSchema = model.Schema{
 				{Name: "token", Type: model.TypeString, Secret: true, Description: "The API token, to be sent as Authorization: Bearer TOKEN. It is shown only once."},
 				{Name: "expires", Type: model.TypeTime, Description: "When the token expires."},
 			}},
+		{Name: functionAudit, Right: model.RightAdminister, Local: true, Idempotent: true, Description: "Lists the rows of the tenant's audit log, as the function audit of /system does.",
+			Parameters: audit.AuditFunctions[0].Parameters, Results: []model.Field{
+				{Name: "rows", Type: model.TypeTable, Description: "seq, time, who, operation, path, name, what, outcome and request."},
+				{Name: "more", Type: model.TypeBool, Description: "Whether more rows match than were returned."},
+			}},
+		{Name: functionTunnels, Right: model.RightAdminister, Local: true, Idempotent: true, Description: "Lists the tunnels into the tenant's network, oldest first.",
+			Parameters: audit.TunnelParameters, Results: audit.TunnelResults},
 	},
 }

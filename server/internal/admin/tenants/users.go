@@ -67,6 +67,9 @@ func (u usersController) Call(ctx context.Context, at *tree.Context, function st
 		return u.listUsers(&tenant), nil
 	}
 	given := controller.ArgumentsOf(arguments)
+	if function == functionAudit || function == functionTunnels {
+		return u.readAudit(ctx, &tenant, function, given, by)
+	}
 	prefix := tenant.Path.Base() + "."
 	name := strings.TrimPrefix(given.Text("name", ""), prefix)
 	if !validUser.MatchString(name) {
@@ -123,31 +126,52 @@ func (s *Service) addUser(ctx context.Context, tenant *tree.Context, path model.
 	if err != nil || !slices.Contains(rights, right) {
 		return nil, model.Errorf(model.KindInvalid, "the right of a tenant's user is view, operate or administer")
 	}
+	password := auth.DrawPassword()
+	p := &controller.Proposal{By: by, Op: controller.OpCreate, Path: path, Settings: []model.Argument{
+		{Name: auth.SettingPassword, Value: model.String(password)}, {Name: auth.SettingRules, Value: rulesOf(tenant, right)},
+	}}
+	taken := model.Errorf(model.KindExists, "there is already a user %s", path.Base())
+	if s.Router.Has(path) {
+		return nil, taken
+	}
+	return credentials(path, password, s.AdmitUser(ctx, tenant, func() error {
+		if s.Router.Has(path) {
+			return taken
+		}
+		return s.changeUser(ctx, p, func(settings []store.Setting) store.Change {
+			return store.Create{ID: s.Commits.NewID(), Path: path, Schema: p.Schema.Hash, Settings: settings}
+		})
+	}))
+}
+
+var _ auth.Tenants = (*Service)(nil)
+
+// Belongs implements auth.Tenants.
+func (*Service) Belongs(user, tenant *tree.Context) bool { return belongs(user, tenant) }
+
+// Rules implements auth.Tenants.
+func (*Service) Rules(tenant *tree.Context, right model.Right) model.Value {
+	return rulesOf(tenant, right)
+}
+
+// AdmitUser implements auth.Tenants.
+func (s *Service) AdmitUser(ctx context.Context, tenant *tree.Context, create func() error) error {
 	// A user gets rights on a worker only once the tenant exists there, since the tenant confines them.
 	if !s.await(ctx, func() bool {
 		home, there := s.Tree.Lookup(homeOf(tenant))
 		return there && home.Schema.Kind == isolation.Kind
 	}) {
-		return nil, s.errNotPlaced(tenant)
+		return s.errNotPlaced(tenant)
 	}
 	s.placing.Lock()
 	defer s.placing.Unlock()
-	switch now, there := isolation.At(s.Tree, tenant.Path); {
-	case !there || now.ID != tenant.ID:
-		return nil, model.Errorf(model.KindConflict, "the tenant was removed")
-	case s.Router.Has(path):
-		return nil, model.Errorf(model.KindExists, "there is already a user %s", path.Base())
+	if now, there := isolation.At(s.Tree, tenant.Path); !there || now.ID != tenant.ID {
+		return model.Errorf(model.KindConflict, "the tenant was removed")
 	}
 	if limit := tenant.SettingNamed(settingMaxUsers).Int64(); int64(len(usersOf(s.Tree, tenant))) >= limit {
-		return nil, isolation.Exceeded(limit, "users", settingMaxUsers)
+		return isolation.Exceeded(limit, "users", settingMaxUsers)
 	}
-	password := auth.DrawPassword()
-	p := &controller.Proposal{By: by, Op: controller.OpCreate, Path: path, Settings: []model.Argument{
-		{Name: auth.SettingPassword, Value: model.String(password)}, {Name: auth.SettingRules, Value: rulesOf(tenant, right)},
-	}}
-	return credentials(path, password, s.changeUser(ctx, p, func(settings []store.Setting) store.Change {
-		return store.Create{ID: s.Commits.NewID(), Path: path, Schema: p.Schema.Hash, Settings: settings}
-	}))
+	return create()
 }
 
 // changeUser has a proposal checked by the controller of users, and commits the change for it.

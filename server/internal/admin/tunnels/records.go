@@ -41,31 +41,27 @@ func (t *session) endedRow(why *endReason) store.Audit {
 var recordsFunction = model.Function{
 	Name: FunctionRecords, Right: model.RightAdminister, Local: true, Idempotent: true,
 	Description: "Lists the tunnels in the audit log, oldest first, " + strconv.Itoa(recordsPage) + " at a time.",
-	Parameters: []model.Field{
-		{Name: "path", Type: model.TypeString, Optional: true, Description: "Only those to devices at or below this path, such as a site's or a tenant's."},
-		{Name: "since", Type: model.TypeTime, Optional: true, Description: "Only those that began at or after this time."},
-		{Name: "until", Type: model.TypeTime, Optional: true, Description: "Only those that began before this time."},
-		{Name: "after", Type: model.TypeInt64, Optional: true, Description: "The result next of the previous page."},
-	},
-	Results: []model.Field{
-		{Name: "tunnels", Type: model.TypeTable, Description: "id, user, device, port, reason, began, ended, the bytes sent and received, and the cause of the end."},
-		{Name: "next", Type: model.TypeInt64, Optional: true, Description: "Set if there are more."},
-	},
+	Parameters:  audit.TunnelParameters, Results: audit.TunnelResults,
 }
 
 func (s *Service) records(ctx context.Context, _ access.Principal, given controller.Arguments) ([]model.Argument, error) {
+	return s.RecordsIn(ctx, s.Store.Audit, given)
+}
+
+// RecordsIn lists the tunnels in the audit log, or in a part of it.
+func (s *Service) RecordsIn(ctx context.Context, find audit.Finder, given controller.Arguments) ([]model.Argument, error) {
 	path, err := model.ParsePath(given.Text("path", "/"))
 	if err != nil {
 		return nil, err
 	}
-	begun, more, err := s.Store.Audit(ctx, store.AuditQuery{
+	begun, more, err := find(ctx, store.AuditQuery{
 		Operation: operation, Outcome: audit.OutcomeBegun, Path: path, Since: given["since"].Time(), Until: given["until"].Time(),
 		After: uint64(max(0, given["after"].Int64())), Oldest: true, Limit: recordsPage,
 	})
 	if err != nil {
 		return nil, err
 	}
-	ends, err := s.endsOf(ctx, path, begun)
+	ends, err := endsOf(ctx, find, path, begun)
 	if err != nil {
 		return nil, err
 	}
@@ -82,14 +78,14 @@ func (s *Service) records(ctx context.Context, _ access.Principal, given control
 }
 
 // endsOf returns the rows that end sessions, by ID.
-func (s *Service) endsOf(ctx context.Context, path model.Path, begun []store.AuditRow) (map[string]*store.AuditRow, error) {
+func endsOf(ctx context.Context, find audit.Finder, path model.Path, begun []store.AuditRow) (map[string]*store.AuditRow, error) {
 	if len(begun) == 0 {
 		return nil, nil
 	}
 	ends := map[string]*store.AuditRow{}
 	q := store.AuditQuery{Operation: operation, Outcome: audit.OutcomeDone, Path: path, After: begun[0].Seq, Oldest: true, Limit: store.MaxAuditRows}
 	for {
-		rows, more, err := s.Store.Audit(ctx, q)
+		rows, more, err := find(ctx, q)
 		for i := range rows {
 			ends[rows[i].Name], q.After = &rows[i], rows[i].Seq
 		}

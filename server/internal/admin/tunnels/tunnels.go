@@ -29,6 +29,8 @@ type Config struct {
 	CheckApproved func(model.Path) error
 	// Members returns where the members of the node's cluster listen, as HOST:PORT.
 	Members func() []string
+	// Ping pings an IP address, and returns the results of a network test.
+	Ping func(ctx context.Context, address string) ([]model.Argument, error)
 }
 
 // Service is the module.
@@ -62,6 +64,7 @@ var deviceFunctions = []model.Function{
 	{Name: tunnel.FunctionWrite, Right: model.RightConfigure, Parameters: []model.Field{
 		sessionField, {Name: "offset", Type: model.TypeInt64}, {Name: "data", Type: model.TypeBytes},
 	}},
+	{Name: functionPing, Right: model.RightConfigure},
 	{Name: tunnel.FunctionClose, Right: model.RightConfigure, Parameters: []model.Field{sessionField, {Name: "cause", Type: model.TypeString, Optional: true}}},
 }
 
@@ -77,8 +80,11 @@ func (*Service) Function(c *tree.Context, name string) *model.Function {
 // Call implements router.Tunnels.
 func (s *Service) Call(ctx context.Context, who access.Principal, device *tree.Context, q *router.Request) (router.Response, error) {
 	given := controller.ArgumentsOf(q.Arguments)
-	if q.Name == tunnel.FunctionOpen {
+	switch q.Name {
+	case tunnel.FunctionOpen:
 		return s.open(ctx, who, device, given)
+	case functionPing:
+		return s.ping(ctx, who, device)
 	}
 
 	t, err := s.find(who, device, given.Text("session", ""))

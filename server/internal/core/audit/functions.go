@@ -3,6 +3,7 @@ package audit
 import (
 	"context"
 	"encoding/hex"
+	"slices"
 	"time"
 
 	"banyan/access"
@@ -107,8 +108,40 @@ var auditTable = []model.Column{
 // in one value. A row has at most 8 KiB.
 const maxResponseBytes = 500_000
 
+// Finder is store.Store.Audit, or the same for a part of the log.
+type Finder func(context.Context, store.AuditQuery) (rows []store.AuditRow, more bool, err error)
+
 // Read implements the function audit.
 func (a *Log) Read(ctx context.Context, by access.Principal, g controller.Arguments) ([]model.Argument, error) {
+	table, more, err := read(ctx, a.find, g, func(rows []store.AuditRow) ([]string, error) { return a.Replaced(ctx, by, rows) })
+	if err != nil {
+		return nil, err
+	}
+	return []model.Argument{
+		{Name: "rows", Value: model.TableValue(table)}, {Name: "more", Value: model.Bool(more)}, {Name: "head", Value: model.String(a.store.AuditHead().String())},
+	}, nil
+}
+
+// ReadPart is Read for a part of the log. It leaves out the head, and the columns that describe the node.
+func ReadPart(ctx context.Context, find Finder, g controller.Arguments) ([]model.Argument, error) {
+	table, more, err := read(ctx, find, g, func(rows []store.AuditRow) ([]string, error) { return make([]string, len(rows)), nil })
+	if err != nil {
+		return nil, err
+	}
+	part := &model.Table{Rows: make([][]model.Value, len(table.Rows))}
+	for at, column := range table.Columns {
+		if slices.Contains([]string{"from", "decision", "revision", "hash", "old"}, column.Name) {
+			continue
+		}
+		part.Columns = append(part.Columns, column)
+		for i, row := range table.Rows {
+			part.Rows[i] = append(part.Rows[i], row[at])
+		}
+	}
+	return []model.Argument{{Name: "rows", Value: model.TableValue(part)}, {Name: "more", Value: model.Bool(more)}}, nil
+}
+
+func read(ctx context.Context, find Finder, g controller.Arguments, replaced func([]store.AuditRow) ([]string, error)) (*model.Table, bool, error) {
 	q := store.AuditQuery{
 		After: uint64(max(0, g["after"].Int64())), Before: uint64(max(0, g["before"].Int64())), Since: g["since"].Time(), Until: g["until"].Time(),
 		Who: g.Text("who", ""), Operation: g.Text("operation", ""), Outcome: g.Text("outcome", ""), Limit: 100, Oldest: !g["after"].IsNone(),
@@ -119,17 +152,17 @@ func (a *Log) Read(ctx context.Context, by access.Principal, g controller.Argume
 	if text := g.Text("path", ""); text != "" {
 		var err error
 		if q.Path, err = model.ParsePath(text); err != nil {
-			return nil, err
+			return nil, false, err
 		}
 	}
 
-	rows, more, err := a.find(ctx, q)
+	rows, more, err := find(ctx, q)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
-	old, err := a.Replaced(ctx, by, rows)
+	old, err := replaced(rows)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 
 	table := &model.Table{Columns: auditTable}
@@ -150,14 +183,9 @@ func (a *Log) Read(ctx context.Context, by access.Principal, g controller.Argume
 		table.Rows = append(table.Rows, row)
 	}
 	if !q.Oldest {
-		for i, j := 0, len(table.Rows)-1; i < j; i, j = i+1, j-1 {
-			table.Rows[i], table.Rows[j] = table.Rows[j], table.Rows[i]
-		}
+		slices.Reverse(table.Rows)
 	}
-
-	return []model.Argument{
-		{Name: "rows", Value: model.TableValue(table)}, {Name: "more", Value: model.Bool(more)}, {Name: "head", Value: model.String(a.store.AuditHead().String())},
-	}, nil
+	return table, more, nil
 }
 
 func auditCells(r *store.AuditRow) []model.Value {

@@ -36,15 +36,21 @@ func (a *Log) find(ctx context.Context, q store.AuditQuery) (rows []store.AuditR
 		rows, more = append(rows, found...), more || cut
 	}
 
+	rows, cut := Page(rows, q)
+	return rows, more || cut, nil
+}
+
+// Page merges the results of several queries into the answer to q, and reports whether it has left rows out.
+func Page(rows []store.AuditRow, q store.AuditQuery) (page []store.AuditRow, more bool) {
 	slices.SortFunc(rows, func(x, y store.AuditRow) int { return cmp.Compare(x.Seq, y.Seq) })
 	rows = slices.CompactFunc(rows, func(x, y store.AuditRow) bool { return x.Seq == y.Seq })
 	switch excess := len(rows) - q.Limit; {
 	case excess <= 0:
-		return rows, more, nil
+		return rows, false
 	case q.Oldest:
-		return rows[:q.Limit], true, nil
+		return rows[:q.Limit], true
 	default:
-		return rows[excess:], true, nil
+		return rows[excess:], true
 	}
 }
 

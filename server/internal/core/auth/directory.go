@@ -76,7 +76,7 @@ func (e *External) login(ctx context.Context, a *attempt, name, password string,
 	id := verdict.Identity
 	if id == nil {
 		s.Lockout.attemptFailed(a, &verdict)
-		s.audit.Refused(ctx, loginRow(name, address, audit.Text(audit.OutcomeRefused+": "+a.cause(&verdict, sharesName))))
+		s.audit.Refused(ctx, s.loginRow(name, address, audit.Text(audit.OutcomeRefused+": "+a.cause(&verdict, sharesName))))
 		select {
 		case <-earliest:
 		case <-ctx.Done():
@@ -90,7 +90,7 @@ func (e *External) login(ctx context.Context, a *attempt, name, password string,
 
 	token, expires, err := e.signInWithoutCode(ctx, id, address)
 	if err != nil {
-		row := loginRow(name, address, audit.Text(audit.OutcomeRefused+": "+err.Error()))
+		row := s.loginRow(name, address, audit.Text(audit.OutcomeRefused+": "+err.Error()))
 		row.What = audit.Text(id.Name + " of " + id.Provider.Path.Base())
 		s.audit.Refused(ctx, row)
 	}

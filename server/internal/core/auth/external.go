@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -41,11 +43,14 @@ type binding struct {
 	Provider string `json:"provider"`
 	Issuer   string `json:"issuer"`
 	Subject  string `json:"subject"`
+	SignOn   string `json:"sign_on,omitempty"` // the ID of a tenant's provider
 }
 
 // External manages the users of identity providers. An identity only ever signs in as the user that
 // was created for it: names and mail addresses never select a user.
 type External struct {
+	Tenants Tenants // must be set before the node starts
+
 	env         controller.Env
 	sessions    *sessions
 	directories Directories
@@ -111,13 +116,25 @@ func (e *External) EndSessions(ctx context.Context, provider string) error {
 // necessary. If the identity has no roles, it removes the user's roles, disables the user and
 // returns an error.
 func (e *External) SignIn(ctx context.Context, id *Identity, address string) (token string, expires model.Time, err error) {
+	tenant, ofTenant := isolation.Above(e.env.Tree, id.Provider.Path)
+	token, expires, err = e.signIn(ctx, id, address, !ofTenant)
+	if errors.Is(err, errNotAdmitted) { // the tenant's lock is taken before mu
+		err = e.Tenants.AdmitUser(ctx, &tenant, func() (err error) {
+			token, expires, err = e.signIn(ctx, id, address, true)
+			return err
+		})
+	}
+	return token, expires, err
+}
+
+func (e *External) signIn(ctx context.Context, id *Identity, address string, mayCreate bool) (token string, expires model.Time, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if now, there := e.env.Tree.Lookup(id.Provider.Path); !there || now.ID != id.Provider.ID || now.Version != id.Provider.Version {
 		return "", 0, &model.Error{Kind: model.KindConflict, Detail: "the provider's settings changed during the sign-in", Remedy: "sign in again"}
 	}
 
-	b := binding{Provider: id.Provider.Path.Base(), Issuer: id.Issuer, Subject: id.Subject}
+	b := bindingTo(id.Provider, id.Issuer, id.Subject)
 	found, err := e.usersWhere(ctx, func(other binding) bool { return other == b })
 	if err != nil {
 		return "", 0, err
@@ -128,6 +145,8 @@ func (e *External) SignIn(ctx context.Context, id *Identity, address string) (to
 	case len(found) > 0:
 		p.user, p.name = found[0].ID, found[0].Path.Base()
 		err = e.update(ctx, &found[0], b, id, address)
+	case len(id.Roles) > 0 && !mayCreate:
+		err = errNotAdmitted
 	case len(id.Roles) > 0:
 		p.user, p.name, err = e.create(ctx, b, id, address)
 	}
@@ -145,10 +164,6 @@ func (e *External) SignIn(ctx context.Context, id *Identity, address string) (to
 		return "", 0, model.Errorf(model.KindDenied, "user %s is disabled at this node", p.name)
 	}
 	return e.sessions.begin(ctx, p, address)
-}
-
-func rolesSetting(roles []string) []store.Setting {
-	return []store.Setting{{Name: SettingRoles, Value: model.String(strings.Join(roles, ","))}}
 }
 
 // providerRow is the audit row of something that a provider's answer has done to a user.
@@ -192,6 +207,8 @@ func (e *External) update(ctx context.Context, user *tree.Context, b binding, id
 	reason := ""
 	if len(id.Roles) == 0 {
 		reason = ReasonNoRole
+	} else if _, beyond := e.rolesOf(id.Provider, user); beyond {
+		return errBeyondTenant
 	}
 	changes, err := e.userChanges(ctx, id.Provider, user, id.Roles, reason, address)
 	if err != nil {
@@ -216,7 +233,7 @@ func (e *External) create(ctx context.Context, b binding, id *Identity, address 
 		row := providerRow(id.Provider, controller.OpCreate.String(), path, address, fmt.Sprintf("roles=%s for subject %s", strings.Join(id.Roles, ","), id.Subject))
 		return user, name, e.commit(ctx, id.Provider, user, m, append(audit.AuditChanges(row),
 			store.PutSchema{Schema: schema},
-			store.Create{ID: user, Path: path, Label: id.Label, Schema: schema.Hash, Settings: rolesSetting(id.Roles)},
+			store.Create{ID: user, Path: path, Label: id.Label, Schema: schema.Hash, Settings: e.rolesSettings(id.Provider, id.Roles)},
 			store.PutRecord{Space: bindingSpace, Key: user.String(), Value: record}, m.record(user)))
 	}
 	return model.ContextID{}, "", &model.Error{Kind: model.KindExists, Detail: "no user name is free for you", Remedy: "ask an administrator"}
@@ -229,5 +246,9 @@ func namesFor(b binding, preferred string) []string {
 	preferred = strings.Trim(notInName.ReplaceAllString(strings.ToLower(preferred), "_"), "_.-")
 	preferred = cmp.Or(preferred[:min(len(preferred), 64)], "user")
 	digest := sha256.Sum256([]byte(b.Issuer + " " + b.Subject))
+	if tenant, ofTenant := strings.CutPrefix(b.Provider, TenantPrefix); ofTenant {
+		preferred = tenant + "." + preferred[:min(len(preferred), 55)] // the digest must fit in 64 bytes too
+		return []string{preferred, preferred + ".sso", fmt.Sprintf("%s.%x", preferred, digest[:4])}
+	}
 	return []string{preferred, preferred + "." + b.Provider, fmt.Sprintf("%s.%x", preferred, digest[:4])}
 }

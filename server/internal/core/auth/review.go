@@ -38,7 +38,7 @@ func (e *External) ToReview(ctx context.Context, provider *tree.Context, issuer 
 	var found []Reviewed
 	for _, user := range controller.DirectlyBelow(e.env.Tree, controller.UsersPath) {
 		m, external := e.members.get(user.ID)
-		if !external || m.Provider != provider.Path.Base() || m.Issuer != issuer {
+		if !external || m.binding != bindingTo(provider, issuer, m.Subject) {
 			continue
 		}
 		disabled, err := e.isDisabledByProvider(ctx, &user)
@@ -50,8 +50,9 @@ func (e *External) ToReview(ctx context.Context, provider *tree.Context, issuer 
 		}
 
 		token, _ := e.sessions.factors.sealer.Open(m.Refresh, user.ID, standingSpace) // empty if there is none
+		roles, _ := e.rolesOf(provider, &user)
 		found = append(found, Reviewed{
-			Name: user.Path.Base(), Subject: m.Subject, Roles: controller.SplitList(user.SettingNamed(SettingRoles).Text()), Given: m.Roles,
+			Name: user.Path.Base(), Subject: m.Subject, Roles: roles, Given: m.Roles,
 			RefreshToken: string(token), Disabled: disabled, Doubted: m.Doubted, provider: provider, user: user, before: m,
 		})
 	}
@@ -77,8 +78,9 @@ func (e *External) userChanges(ctx context.Context, provider, user *tree.Context
 	set := store.Set{Target: controller.Target(user), Expected: user.Version}
 	var changes []store.Change
 	var what []string
-	if !slices.Equal(roles, controller.SplitList(user.SettingNamed(SettingRoles).Text())) {
-		set.Settings = rolesSetting(roles)
+	had, beyond := e.rolesOf(provider, user) // if so, the provider can only disable the user
+	if settings := e.rolesSettings(provider, roles); !beyond && settings != nil && !slices.Equal(roles, had) {
+		set.Settings = settings
 		what = append(what, "roles="+strings.Join(roles, ","))
 	}
 	switch key := user.ID.String(); {
@@ -86,7 +88,7 @@ func (e *External) userChanges(ctx context.Context, provider, user *tree.Context
 		set.Settings = append(set.Settings, store.Setting{Name: SettingEnabled, Value: model.Bool(false)})
 		changes = append(changes, store.PutRecord{Space: disabledSpace, Key: key, Value: []byte(reason)})
 		what = append(what, "enabled=false ("+reason+")")
-	case reason == "" && wasDisabled:
+	case reason == "" && wasDisabled && !beyond:
 		set.Settings = append(set.Settings, store.Setting{Name: SettingEnabled})
 		changes = append(changes, store.DeleteRecord{Space: disabledSpace, Key: key})
 		what = append(what, "enabled=true")

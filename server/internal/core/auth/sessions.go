@@ -110,7 +110,7 @@ func (s *sessions) Login(ctx context.Context, name, password, code, address stri
 		err = s.Lockout.Begin(name, address)
 	}
 	if err != nil {
-		s.audit.Refused(ctx, loginRow(name, address, audit.OutcomeRefused+": locked after too many tries"))
+		s.audit.Refused(ctx, s.loginRow(name, address, audit.OutcomeRefused+": locked after too many tries"))
 		return "", 0, err
 	}
 
@@ -130,7 +130,7 @@ func (s *sessions) Login(ctx context.Context, name, password, code, address stri
 		return s.external.login(ctx, try, name, password, hash != "")
 	}
 	if !good {
-		s.audit.Refused(ctx, loginRow(name, address, audit.OutcomeRefused+": name or password is wrong"))
+		s.audit.Refused(ctx, s.loginRow(name, address, audit.OutcomeRefused+": name or password is wrong"))
 		return "", 0, wrongPassword()
 	}
 
@@ -161,12 +161,12 @@ type proof struct {
 func (s *sessions) begin(ctx context.Context, p proof, address string) (token string, expires model.Time, err error) {
 	user, name, hash := p.user, p.name, p.hash
 	if s.held.has(user) {
-		s.audit.Refused(ctx, loginRow(name, address, audit.OutcomeRefused+": held since a restore"))
+		s.audit.Refused(ctx, s.loginRow(name, address, audit.OutcomeRefused+": held since a restore"))
 		return "", 0, ErrHeld
 	}
 
 	token, key := DrawToken(SessionPrefix)
-	row := loginRow(name, address, audit.OutcomeDone)
+	row := s.loginRow(name, address, audit.OutcomeDone)
 	row.What = "session " + key.ID()
 	if p.how != "" {
 		row.What += ", " + audit.Text(p.how)
@@ -196,12 +196,13 @@ func (s *sessions) begin(ctx context.Context, p proof, address string) (token st
 	return token, model.TimeOf(opened.Expires), nil
 }
 
-func loginRow(name, address, outcome string) store.Audit {
+// loginRow has the path of the user's tenant, if any, whose own audit log then shows it.
+func (s *sessions) loginRow(name, address, outcome string) store.Audit {
 	who := triedName(name)
 	if who == "" {
 		who = "invalid name" // it may be a password typed into the wrong field
 	}
-	return store.Audit{Who: audit.Text(who), From: audit.Text(address), Operation: "login", Outcome: outcome}
+	return store.Audit{Who: audit.Text(who), From: audit.Text(address), Operation: "login", Path: s.tenantOfUser(name), Outcome: outcome}
 }
 
 // open adds a session. A user at the session limit loses their least recently used one. A script

@@ -153,7 +153,7 @@ func (s *sessions) secondFactor(ctx context.Context, user model.ContextID, name,
 	}
 	if code == "" {
 		s.Lockout.refund(name, address)
-		s.audit.Refused(ctx, loginRow(name, address, audit.OutcomeRefused+": a one-time code is needed"))
+		s.audit.Refused(ctx, s.loginRow(name, address, audit.OutcomeRefused+": a one-time code is needed"))
 		return "", &model.Error{
 			Kind: model.KindUnauthenticated, Op: "login", Name: FieldCode, Detail: "a one-time code is needed",
 			Remedy: "send the code from the authenticator app, or a recovery code",
@@ -161,7 +161,7 @@ func (s *sessions) secondFactor(ctx context.Context, user model.ContextID, name,
 	}
 	how := f.spend(code, s.factors.env.Now())
 	if how == "" {
-		s.audit.Refused(ctx, loginRow(name, address, audit.OutcomeRefused+": the one-time code is wrong"))
+		s.audit.Refused(ctx, s.loginRow(name, address, audit.OutcomeRefused+": the one-time code is wrong"))
 		return "", s.factors.wrongCode(model.KindUnauthenticated)
 	}
 	return how, s.factors.save(ctx, user, f)

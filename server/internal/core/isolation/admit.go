@@ -34,7 +34,7 @@ func Admit(p *controller.Proposal, kinds controller.Kinds) error {
 	}
 
 	if p.Op == controller.OpCreate {
-		staysInFront := p.Schema.Kind == KindStatusPage || p.Schema.Kind == KindStatusNotice
+		staysInFront := p.Schema.Kind == KindStatusPage || p.Schema.Kind == KindStatusNotice || p.Schema.Kind == KindSignOn
 		if err := Elsewhere(&tenant); err != nil && !staysInFront {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/store"
 )
 
@@ -17,12 +18,27 @@ func (r *Router) auditRows(ctx context.Context, who access.Principal, q *Request
 		return nil
 	case len(q.Edits) == 1 && q.Edits[0].Op == controller.OpMove: // at every node, so that the rows of what moves can be found
 	case q.Op != controller.OpApply || outcome != audit.OutcomeDone || q.audited: // only the owner audits each edit of a forwarded batch
-		return audit.AuditChanges(r.auditRow(ctx, who, q, outcome))
+		return append(audit.AuditChanges(r.auditRow(ctx, who, q, outcome)), r.tenantRows(ctx, who, q, outcome)...)
 	}
 	rows := make([]store.Change, len(q.Edits))
 	for i := range q.Edits {
 		edit := q.Edits[i].request(q.ID)
 		rows[i] = r.auditRow(ctx, who, &edit, outcome)
+	}
+	return rows
+}
+
+// tenantRows returns a row for each edit of a forwarded batch that is inside a tenant, because the tenant's
+// audit log is read from this node's.
+func (r *Router) tenantRows(ctx context.Context, who access.Principal, q *Request, outcome string) (rows []store.Change) {
+	if outcome == audit.OutcomeForwarded {
+		return nil
+	}
+	for i := range q.Edits {
+		if isolation.InHome(r.tree, q.Edits[i].Path) {
+			edit := q.Edits[i].request(q.ID)
+			rows = append(rows, r.auditRow(ctx, who, &edit, outcome))
+		}
 	}
 	return rows
 }

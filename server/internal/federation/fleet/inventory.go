@@ -45,8 +45,14 @@ var (
 )
 
 // Calls implements SystemFunctions.
-func (f *Fleet) Calls() map[string]controller.SystemCall {
-	return map[string]controller.SystemCall{functionInventory: f.inventory, functionTryNew: f.tryNew}
+func (f *Fleet) Calls() map[string]controller.SystemCall { return f.CallsWithin(folder) }
+
+// CallsWithin is Calls for those who may try a new assignment because they have configure on a path.
+func (f *Fleet) CallsWithin(path model.Path) map[string]controller.SystemCall {
+	try := func(ctx context.Context, by access.Principal, given controller.Arguments) ([]model.Argument, error) {
+		return f.tryNew(ctx, by, path, given)
+	}
+	return map[string]controller.SystemCall{functionInventory: f.inventory, functionTryNew: try}
 }
 
 // describeSelf publishes SystemVariables until ctx ends.

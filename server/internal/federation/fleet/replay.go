@@ -58,9 +58,9 @@ type replay struct {
 }
 
 // tryNew replays an assignment that is not stored.
-func (f *Fleet) tryNew(ctx context.Context, by access.Principal, given controller.Arguments) ([]model.Argument, error) {
-	if !f.cfg.Router.Decide(by, access.Entity{Path: folder, Kind: kindAssignment}, model.RightConfigure, true).Allowed {
-		return nil, model.Errorf(model.KindDenied, "trying a new assignment needs configure on %s", folder)
+func (f *Fleet) tryNew(ctx context.Context, by access.Principal, needs model.Path, given controller.Arguments) ([]model.Argument, error) {
+	if !f.cfg.Router.Decide(by, access.Entity{Path: needs, Kind: kindAssignment}, model.RightConfigure, true).Allowed {
+		return nil, model.Errorf(model.KindDenied, "trying a new assignment needs configure on %s", needs)
 	}
 	return f.try(ctx, &tree.Context{Schema: &model.Schema{}}, given, by)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/url"
 	"slices"
@@ -12,8 +13,10 @@ import (
 	"sync"
 	"time"
 
+	"banyan/internal/net/egress"
 	"banyan/internal/net/httpclient"
 	"banyan/model"
+	"banyan/server/internal/core/isolation"
 	"banyan/tree"
 
 	"github.com/coreos/go-oidc/v3/oidc"
@@ -66,7 +69,7 @@ func (s *SSO) discover(ctx context.Context, provider *tree.Context) (*client, er
 		return nil, err
 	}
 	c := &client{id: provider.ID, revision: provider.Version, expires: s.cfg.Now().Add(rediscoverAfter), online: map[string]bool{}}
-	if c.http, err = httpClient(text(settingCA)); err != nil {
+	if c.http, err = s.httpClient(provider); err != nil {
 		return nil, err
 	}
 	if c.provider, err = oidc.NewProvider(oidc.ClientContext(ctx, c.http), text(settingIssuer)); err != nil {
@@ -101,12 +104,21 @@ func (s *SSO) discover(ctx context.Context, provider *tree.Context) (*client, er
 	return c, nil
 }
 
-func httpClient(ca string) (*http.Client, error) {
-	config, err := httpclient.TLS{CA: ca}.Config()
+// httpClient returns a client that follows no redirect. That of a tenant's provider checks each request
+// against the tenant's present allow-list, whatever context the library gives it.
+func (s *SSO) httpClient(provider *tree.Context) (*http.Client, error) {
+	config, err := httpclient.TLS{CA: provider.SettingNamed(settingCA).Text()}.Config()
 	if err != nil {
 		return nil, err
 	}
-	client := httpclient.New(httpclient.Config{TLS: config, Timeout: providerTimeout})
+	cfg := httpclient.Config{TLS: config, Timeout: providerTimeout}
+	if path := provider.Path; isOfTenant(provider) {
+		cfg.Proxy = httpclient.Direct
+		cfg.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+			return egress.Dial(egress.With(ctx, isolation.EgressSparingNodes(s.cfg.Tree, path, s.cfg.Members()...)), network, address)
+		}
+	}
+	client := httpclient.New(cfg)
 	client.Transport = guardedTransport{client.Transport}
 	return client, nil
 }

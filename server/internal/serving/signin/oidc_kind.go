@@ -15,6 +15,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/tree"
 )
 
@@ -86,21 +87,35 @@ var (
 
 var everything = []access.Rule{{Pattern: model.MustPattern("/**"), Right: model.RightAdminister}}
 
-// Check allows changes to full administrators only: whoever chooses the provider can become any of
+// checkAuthor allows changes to full administrators only: whoever chooses the provider can become any of
 // its users, with any role.
-func (s *SSO) Check(ctx context.Context, p *controller.Proposal) error {
+func (s *SSO) checkAuthor(p *controller.Proposal) error {
+	if p.Schema.Kind == isolation.KindSignOn {
+		return s.checkSignOn(p)
+	}
 	if p.Op == controller.OpCreate && p.Path.Parent() != folder {
 		return model.Errorf(model.KindInvalid, "a provider is directly below %s", folder)
 	}
 	if p.By.Link != "" || p.Rights.CanGrant(p.By, everything) != nil {
 		return model.Errorf(model.KindDenied, "changing an identity provider takes administer on /**")
 	}
+	return nil
+}
+
+// Check validates a provider, and ends the sessions that a change may take access from.
+func (s *SSO) Check(ctx context.Context, p *controller.Proposal) error {
+	if err := s.checkAuthor(p); err != nil {
+		return err
+	}
 	if p.Op == controller.OpRemove || p.At != nil && revokes(p) {
-		name := p.Path.Base()
+		name := auth.ProviderName(p.At)
 		later := context.WithoutCancel(ctx)
 		p.Done = func() {
 			if err := s.cfg.Auth.External.EndSessions(later, name); err != nil {
 				s.log.Error("sessions of a provider's users were not all ended", "provider", name, "error", err)
+			}
+			if p.Op == controller.OpRemove && isOfTenant(p.At) {
+				s.removeUsersOfRemoved(later)
 			}
 		}
 	}
@@ -120,8 +135,9 @@ func (s *SSO) Check(ctx context.Context, p *controller.Proposal) error {
 
 // accessSettings lists the settings of each kind that decide who may sign in, besides groups and enabled.
 var accessSettings = map[string][]string{
-	kindOIDC: {settingIssuer, settingClientID, settingGroupsClaim},
-	kindLDAP: {settingURL, settingBaseDN, settingUserFilter, settingGroupFilter, settingAllUIDs, settingTOTPExempt},
+	kindOIDC:             {settingIssuer, settingClientID, settingGroupsClaim},
+	isolation.KindSignOn: {settingIssuer, settingClientID, settingGroupsClaim},
+	kindLDAP:             {settingURL, settingBaseDN, settingUserFilter, settingGroupFilter, settingAllUIDs, settingTOTPExempt},
 }
 
 // revokes reports whether a change may take access away from someone who is signed in.
@@ -135,8 +151,15 @@ func revokes(p *controller.Proposal) bool {
 
 func checkOIDC(p *controller.Proposal) error {
 	for _, name := range []string{settingIssuer, settingRedirect} {
-		u, err := url.Parse(p.After(name).Text())
-		isBare := err == nil && u.User == nil && !strings.ContainsAny(p.After(name).Text(), "?# ")
+		text := p.After(name).Text()
+		if name == settingRedirect && p.Schema.Kind == isolation.KindSignOn {
+			var err error
+			if text, err = checkTenantRedirect(p); err != nil {
+				return err
+			}
+		}
+		u, err := url.Parse(text)
+		isBare := err == nil && u.User == nil && !strings.ContainsAny(text, "?# ")
 		if !isBare || !isSecureURL(u) {
 			return invalid.Setting(name, "", "expected an https:// URL without a query or fragment; http:// is for loopback addresses only")
 		}
@@ -170,7 +193,10 @@ func checkShared(p *controller.Proposal) error {
 	mappings, err := mappingsOf(p.After(settingGroups))
 	if _, given := p.Given(settingGroups); given { // a role that was removed later must not block other changes
 		for i, m := range mappings {
-			if !hasRole(p.Tree, m.role) {
+			switch ofTenant := p.Schema.Kind == isolation.KindSignOn; {
+			case ofTenant && !slices.Contains(auth.TenantRoles, m.role):
+				return invalid.Setting(settingGroups, "", "row %d: the right is view, operate or administer, not %q", i+1, m.role)
+			case !ofTenant && !hasRole(p.Tree, m.role):
 				return invalid.Setting(settingGroups, "", "row %d: there is no role %q below %s", i+1, m.role, controller.RolesPath)
 			}
 		}
@@ -196,9 +222,9 @@ func mappingsOf(v model.Value) (mappings []mapping, err error) {
 	column := func(name string) int {
 		return slices.IndexFunc(table.Columns, func(c model.Column) bool { return c.Name == name && c.Type == model.TypeString })
 	}
-	group, role := column("group"), column("role")
+	group, role := column("group"), max(column("role"), column("right"))
 	if group < 0 || role < 0 || len(table.Columns) != 2 {
-		return nil, invalid.Setting(settingGroups, "", "expected a table with the text columns group and role")
+		return nil, invalid.Setting(settingGroups, "", "expected a table with the text columns group and role, or for a tenant group and right")
 	}
 	for i, row := range table.Rows {
 		m := mapping{strings.TrimSpace(row[group].Text()), strings.TrimSpace(row[role].Text())}
@@ -222,6 +248,9 @@ func hasRole(view controller.View, name string) bool {
 // rolesFor returns the existing roles that a provider maps some groups to, in the mapping's order.
 func rolesFor(view controller.View, provider *tree.Context, groups []string) (roles []string) {
 	mappings, _ := mappingsOf(provider.SettingNamed(settingGroups)) // checked when it was set
+	if isOfTenant(provider) {
+		return tenantRolesFor(mappings, groups)
+	}
 	for _, m := range mappings {
 		if slices.Contains(groups, m.group) && hasRole(view, m.role) && !slices.Contains(roles, m.role) {
 			roles = append(roles, m.role)

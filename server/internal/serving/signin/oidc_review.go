@@ -36,14 +36,11 @@ var errNoGroups = errors.New("the provider sends no groups for a refresh token")
 
 // monitorProviders reviews the users of OpenID Connect providers, at the start and then periodically,
 // until ctx ends.
-func (s *SSO) monitorProviders(ctx context.Context) error {
+func (s *SSO) monitorProviders(ctx context.Context, list func(context.Context) []tree.Context) error {
 	due := map[model.ContextID]time.Time{}
 	for running := true; running; running = backoff.Sleep(ctx, monitorTick) {
 		next := map[model.ContextID]time.Time{}
-		for _, provider := range controller.DirectlyBelow(s.cfg.Tree, folder) {
-			if provider.Schema.Kind != kindOIDC {
-				continue
-			}
+		for _, provider := range list(ctx) {
 			now := s.cfg.Now()
 			next[provider.ID] = due[provider.ID]
 			if !now.Before(due[provider.ID]) || !isReviewed(&provider) {
@@ -54,6 +51,10 @@ func (s *SSO) monitorProviders(ctx context.Context) error {
 		due = next
 	}
 	return nil
+}
+
+func (s *SSO) ownProviders(context.Context) []tree.Context {
+	return slices.DeleteFunc(controller.DirectlyBelow(s.cfg.Tree, folder), func(c tree.Context) bool { return c.Schema.Kind != kindOIDC })
 }
 
 func (s *SSO) publishReview(ctx context.Context, provider *tree.Context) {

@@ -25,8 +25,7 @@ type answer struct {
 
 // Reviews implements auth.Directories.
 func (s *SSO) Reviews(name, issuer string) bool {
-	path, _ := folder.Child(name) // it was a context's name
-	provider, there := s.cfg.Tree.Lookup(path)
+	provider, there := s.named(name)
 	return there && isReviewed(&provider) && issuerOf(&provider) == issuer
 }
 

@@ -53,6 +53,8 @@ type Config struct {
 	Auth   *auth.Auth
 	Audit  *audit.Log
 	Sealer *pki.Sealer
+	// Members returns where the members of the node's cluster listen, as HOST:PORT.
+	Members func() []string
 }
 
 // SSO is the controller of providers, and the service that signs users in through them.
@@ -78,10 +80,17 @@ func (s *SSO) Module() controller.Module {
 	public := access.Requirement{Who: access.Public}
 	kind := controller.Kind{Controller: s, Folder: folder, Whole: true}
 	return controller.Module{
-		Name:    "sso",
-		Kinds:   []controller.Declaration{{Schema: schema, Kind: kind}, {Schema: ldapSchema, Kind: kind}},
+		Name: "sso",
+		Kinds: []controller.Declaration{
+			{Schema: schema, Kind: kind}, {Schema: ldapSchema, Kind: kind}, {Schema: tenantSchema, Kind: controller.Kind{Controller: s, Whole: true}},
+		},
 		Observe: s.observe,
-		Tasks:   []controller.Task{{Name: "directories", Run: s.monitor}, {Name: "providers", Run: s.monitorProviders}},
+		Tasks: []controller.Task{
+			{Name: "directories", Run: s.monitor},
+			{Name: "providers", Run: func(ctx context.Context) error { return s.monitorProviders(ctx, s.ownProviders) }},
+			// A tenant's slow provider must not delay the review of the node's own.
+			{Name: "providers of tenants", Run: func(ctx context.Context) error { return s.monitorProviders(ctx, s.tenantProviders) }},
+		},
 		Services: []controller.Service{{
 			Name: apiv1connect.SsoServiceName,
 			Methods: access.Methods{
@@ -112,16 +121,24 @@ func (s *SSO) enabled(kind string) (providers []tree.Context) {
 	return providers
 }
 
+// named returns the provider or the directory with a name that auth.ProviderName gives.
+func (s *SSO) named(name string) (tree.Context, bool) {
+	if tenant, ofTenant := strings.CutPrefix(name, auth.TenantPrefix); ofTenant {
+		return s.signOnOf(tenant)
+	}
+	path, err := folder.Child(name)
+	c, exists := s.cfg.Tree.Lookup(path)
+	return c, err == nil && exists && (c.Schema.Kind == kindOIDC || c.Schema.Kind == kindLDAP)
+}
+
 func (s *SSO) provider(name string) (*tree.Context, error) {
-	for _, c := range s.enabled(kindOIDC) {
-		if c.Path.Base() == name {
-			return &c, nil
-		}
+	if c, exists := s.named(name); exists && c.Schema.Kind != kindLDAP && c.SettingNamed(settingEnabled).Bool() {
+		return &c, nil
 	}
 	return nil, model.Errorf(model.KindNotFound, "this node has no identity provider %.64q", name)
 }
 
-// ListSsoProviders returns what the sign-in page offers.
+// ListSsoProviders returns what the sign-in page offers. It names no tenant.
 func (s *SSO) ListSsoProviders(context.Context, *apiv1.ListSsoProvidersRequest) (*apiv1.ListSsoProvidersResponse, error) {
 	out := &apiv1.ListSsoProvidersResponse{}
 	for _, c := range s.enabled(kindOIDC) {
@@ -201,7 +218,7 @@ func (s *SSO) match(provider *tree.Context, encoded, query string) (*flow, strin
 	switch {
 	case subtle.ConstantTimeCompare([]byte(response.Get("state")), []byte(f.State)) != 1:
 		return nil, "", errors.New("the response is incomplete or belongs to another sign-in")
-	case response.Has("iss") && response.Get("iss") != f.Issuer: // RFC 9207
+	case response.Get(tenantParameter) != tenantOf(provider), response.Has("iss") && response.Get("iss") != f.Issuer: // RFC 9207
 		return nil, "", errors.New("the response comes from another identity provider")
 	case response.Has("error") || response.Get("code") == "":
 		return f, "", fmt.Errorf("%w: %.200s", errProviderRefused, cmp.Or(response.Get("error_description"), response.Get("error"), "no code"))

@@ -5,7 +5,7 @@
   import { readingKey, stateKey } from '../../../format/order';
   import { base, title } from '../../../format/paths';
   import { plural } from '../../../format/words';
-  import { openDialog } from '../../../state/overlays.svelte';
+  import { openDialog, toastFailure } from '../../../state/overlays.svelte';
   import { route } from '../../../state/route.svelte';
   import { session } from '../../../state/session.svelte';
   import Confirm from '../../../ui/Confirm.svelte';
@@ -16,6 +16,7 @@
   import Pager from '../../../ui/Pager.svelte';
   import SortedTable from '../../../ui/SortedTable.svelte';
   import Status from '../../../ui/Status.svelte';
+  import { openSignOn } from '../../signin/providers';
   import ProbesDialog from './ProbesDialog.svelte';
   import Usage from './Usage.svelte';
   import UsersDialog from './UsersDialog.svelte';
@@ -44,6 +45,7 @@
         icon: 'tree',
         run: () => route.go(route.to('tree', { path: textOf(path, 'home') })),
       },
+      { label: 'Single sign-on…', icon: 'key', run: () => openSignOn(path).catch(toastFailure) },
     ];
     if (session.can(path, 'administer')) items.push({ label: 'Remove', icon: 'remove', run: () => remove(path, name) });
     return items;

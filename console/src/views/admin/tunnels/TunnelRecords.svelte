@@ -6,6 +6,7 @@
   import { DAY } from '../../../format/time';
   import { capital } from '../../../format/words';
   import { useSites } from '../../../state/overview.svelte';
+  import { session } from '../../../state/session.svelte';
   import Empty from '../../../ui/Empty.svelte';
   import Icon from '../../../ui/Icon.svelte';
   import Loaded from '../../../ui/Loaded.svelte';
@@ -15,6 +16,7 @@
   const PERIODS = { 1: 'Last day', 30: 'Last 30 days', 365: 'Last year', all: 'All that is kept' };
   const COLUMNS = ['id', 'user', 'device', 'port', 'reason', 'began', 'ended', 'sent', 'received', 'cause'];
   const sites = useSites();
+  const pathLabel = $derived(session.tenant ? 'Path of a site' : 'Path of a site or tenant');
   let path = $state('');
   let days = $state('30');
 
@@ -22,9 +24,10 @@
   const found = new Resource(async (signal) => {
     const texts: Record<string, string> = { path: join(path) };
     if (days !== 'all') texts.since = new Date(Date.now() - Number(days) * DAY).toISOString();
+    const keeper = session.tenant ? `${session.tenant.path}/users` : '/system';
     const rows = [];
     do {
-      const { tunnels, next } = await ask('/system:tunnel_records', texts, signal);
+      const { tunnels, next } = await ask(`${keeper}:tunnel_records`, texts, signal);
       rows.push(...records(tunnels));
       texts.after = String(next ?? '');
     } while (texts.after);
@@ -42,8 +45,8 @@
     class="input"
     type="search"
     list="tunnel-sites"
-    aria-label="Path of a site or tenant"
-    placeholder="Path of a site or tenant"
+    aria-label={pathLabel}
+    placeholder={pathLabel}
     value={path}
     onchange={(event) => (path = event.currentTarget.value.trim())}
   />

@@ -1,6 +1,7 @@
 <!-- The tunnels that begin at this node, pass it or end here. -->
 <script lang="ts">
   import { route } from '../../../state/route.svelte';
+  import { session } from '../../../state/session.svelte';
   import Tabs from '../../../ui/Tabs.svelte';
   import OpenTunnels from './OpenTunnels.svelte';
   import TunnelRecords from './TunnelRecords.svelte';
@@ -12,5 +13,7 @@
   const current = $derived(route.params.tunnels === 'records' ? 'records' : 'open');
 </script>
 
-<Tabs label="Tunnels" tabs={TABS} {current} link={(tunnels) => route.to('tunnels', { tunnels })} />
-{#if current === 'records'}<TunnelRecords />{:else}<OpenTunnels />{/if}
+{#if !session.tenant}
+  <Tabs label="Tunnels" tabs={TABS} {current} link={(tunnels) => route.to('tunnels', { tunnels })} />
+{/if}
+{#if session.tenant || current === 'records'}<TunnelRecords />{:else}<OpenTunnels />{/if}
