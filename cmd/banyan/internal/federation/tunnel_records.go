@@ -28,7 +28,7 @@ the tunnels into the tenant's network.`,
 			}
 		}
 		maps.DeleteFunc(given, func(_, text string) bool { return text == "" })
-		all, err := readTunnelRecords(c, cmd, tenant, given)
+		all, err := listTunnelRecords(c, cmd, tenant, given)
 		switch {
 		case err != nil:
 			return err
@@ -55,7 +55,7 @@ the tunnels into the tenant's network.`,
 	return cmd
 }
 
-func readTunnelRecords(c *cli.Invocation, cmd *cobra.Command, tenant string, given map[string]string) (all cli.ResultTable, err error) {
+func listTunnelRecords(c *cli.Invocation, cmd *cobra.Command, tenant string, given map[string]string) (all cli.ResultTable, err error) {
 	ctx, client, stop, err := c.Connect(cmd.Context())
 	if err != nil {
 		return all, err

@@ -94,8 +94,8 @@ func (s *Service) noteAuditScopes(ctx context.Context) {
 	}
 }
 
-// readAudit implements the functions that read a tenant's audit log.
-func (s *Service) readAudit(ctx context.Context, tenant *tree.Context, function string, given controller.Arguments, by access.Principal) ([]model.Argument, error) {
+// listAudit implements the functions that read a tenant's audit log.
+func (s *Service) listAudit(ctx context.Context, tenant *tree.Context, function string, given controller.Arguments, by access.Principal) ([]model.Argument, error) {
 	if !isolation.Administers(s.Router.Decider(), by, tenant) {
 		return nil, model.Errorf(model.KindDenied, "reading a tenant's audit log takes administer on all of the tenant")
 	}

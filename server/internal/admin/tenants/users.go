@@ -68,7 +68,7 @@ func (u usersController) Call(ctx context.Context, at *tree.Context, function st
 	}
 	given := controller.ArgumentsOf(arguments)
 	if function == functionAudit || function == functionTunnels {
-		return u.readAudit(ctx, &tenant, function, given, by)
+		return u.listAudit(ctx, &tenant, function, given, by)
 	}
 	prefix := tenant.Path.Base() + "."
 	name := strings.TrimPrefix(given.Text("name", ""), prefix)
