@@ -95,3 +95,20 @@ func (s *Store) records(ctx context.Context, space, prefix, order string, visit 
 	}
 	return rows.Err()
 }
+
+// AllRecords is Records for every space.
+func (s *Store) AllRecords(ctx context.Context, visit func(r PutRecord)) error {
+	rows, err := s.reader.QueryContext(ctx, "SELECT space, key, value FROM records ORDER BY space, key")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = rows.Close() }()
+	for rows.Next() {
+		var r PutRecord
+		if err := rows.Scan(&r.Space, &r.Key, &r.Value); err != nil {
+			return err
+		}
+		visit(r)
+	}
+	return rows.Err()
+}

@@ -24,8 +24,12 @@ const dictionaryLifetime = time.Minute
 
 // Maintain compacts the sealed segments, the newest first, and brings the full-text index of the
 // others up to date, except during a flood of events. It may run concurrently with all other
-// methods. An error loses no events.
+// methods. An error loses no events. It also carries out each Erasure.
 func (l *Log) Maintain(ctx context.Context) error {
+	return errors.Join(l.compactAll(ctx), l.erase(ctx, erasureInterval))
+}
+
+func (l *Log) compactAll(ctx context.Context) error {
 	for more := true; more; more = l.nextToCompact() != nil {
 		err := l.inBackground(ctx, func() error {
 			l.freeDictionaries()

@@ -86,6 +86,9 @@ type Log struct {
 	wordsFreed time.Time     // when freeDictionaries last ran
 	compacting atomic.Bool   // a temporary compactingFile may exist
 
+	erasures atomic.Pointer[erasures] // nil until they are read
+	erasedAt atomic.Int64             // when they were last carried out, in Unix nanoseconds
+
 	refetched *refetched // nil unless a lost file was put back; set at the start
 
 	last     atomic.Int64  // key of the newest event

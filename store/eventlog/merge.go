@@ -33,7 +33,7 @@ var errMergeLater = errors.New("the segments cannot be replaced now")
 func (l *Log) Merge(ctx context.Context, keep Retention) error {
 	return l.inBackground(ctx, func() error {
 		for group := l.nextToMerge(keep); group != nil && l.nextToCompact() == nil; group = l.nextToMerge(keep) {
-			switch err := l.merge(ctx, group); {
+			switch err := l.merge(ctx, group, nil); {
 			case errors.Is(err, errMergeLater), err != nil && l.indexOfGroup(group) < 0: // retention came first
 				return nil
 			case isUnreadable(err):
@@ -115,21 +115,22 @@ func (l *Log) indexOfGroup(group []*segment) int {
 }
 
 // merge replaces the newest file of a group by one that has all its events, and then removes the
-// others. After a crash in between, the next start removes them.
-func (l *Log) merge(ctx context.Context, group []*segment) (err error) {
+// others. After a crash in between, the next start removes them. It blanks the erased events, if given.
+func (l *Log) merge(ctx context.Context, group []*segment, erased *erasures) (err error) {
 	file := filepath.Join(l.dir, compactingFile)
 	newest := group[len(group)-1]
 	l.compacting.Store(true)
 	defer l.compacting.Store(false)
 	defer func() { err = errors.Join(err, removeIfThere(file)) }()
 
-	blocks, err := l.writeCompacted(ctx, &mergedRows{group: group}, file)
+	blocks, err := l.writeCompacted(ctx, &mergedRows{group: group, erased: erased}, file)
 	if err != nil {
 		return err
 	}
 	merged := newSegment(newest.ordinal, newest.file)
 	merged.db = sqlite.OpenCopy(file)
 	merged.firstOrdinal = group[0].firstOrdinal
+	merged.erased = erased
 	merged.blocks.Store(blocks)
 	merged.length.freeze(file)
 	if err := errors.Join(merged.loadSealed(ctx), merged.close(), l.cfg.Fault("events merge replace")); err != nil {

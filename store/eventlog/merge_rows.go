@@ -18,8 +18,9 @@ import (
 // mergedRows is a group of adjacent compacted segments that are written as one. Each has its own
 // dictionary, so their rows are translated into a new one.
 type mergedRows struct {
-	group []*segment
-	to    *segmentWriter // for the new dictionary
+	group  []*segment
+	to     *segmentWriter // for the new dictionary
+	erased *erasures      // may be nil
 
 	at     int   // index in group of the segment that is being read
 	after  int64 // key of the last row read
@@ -32,7 +33,7 @@ var _ compactable = (*mergedRows)(nil)
 // and the initial counters from the older ones.
 func (m *mergedRows) tables(_ context.Context, to *sqlite.Session) error {
 	m.to = newWriter(to)
-	var late lateness
+	late := m.group[0].late // only a segment that is rewritten alone can have displaced keys
 	for _, s := range m.group {
 		late.add(s.late.minDelay)
 		late.add(s.late.maxDelay)
@@ -111,6 +112,10 @@ func (m *mergedRows) next(ctx context.Context, rows int, into *rowBatch) error {
 
 // translate gives a row the IDs of the new dictionary.
 func (m *mergedRows) translate(r *columnar.Row, from *dictionary) (err error) {
+	if blanked, err := m.blank(r, from); blanked || err != nil {
+		return err
+	}
+
 	translated := func(id int64) int64 {
 		var word string
 		if err == nil {

@@ -121,7 +121,7 @@ func TestReadersMissNothingDuringAMerge(t *testing.T) {
 				}
 				return nil
 			}
-			if err := l.merge(ctx, l.segmentList()[:3]); !errors.Is(err, errMergeLater) {
+			if err := l.merge(ctx, l.segmentList()[:3], nil); !errors.Is(err, errMergeLater) {
 				t.Errorf("merging beside a reader: %v", err)
 			}
 		}
@@ -151,7 +151,7 @@ func TestMergedCopiesAreServedAndDropped(t *testing.T) {
 		}
 		probe = probe.reopen()
 	}
-	if err := site.merge(t.Context(), site.segmentList()[:len(site.segments)-1]); err != nil {
+	if err := site.merge(t.Context(), site.segmentList()[:len(site.segments)-1], nil); err != nil {
 		t.Fatal(err)
 	}
 	fetch(t, seedtest.Rand(t), site, top, model.SeverityDebug, 2000)
@@ -180,7 +180,7 @@ func TestMergeStepsCanFail(t *testing.T) {
 			}
 			return nil
 		}
-		if err := l.merge(t.Context(), l.segmentList()[:3]); !store.IsFull(err) {
+		if err := l.merge(t.Context(), l.segmentList()[:3], nil); !store.IsFull(err) {
 			t.Fatalf("%s: %v", step, err)
 		}
 		l.mustHave(step, all)
@@ -196,6 +196,6 @@ func TestHeavyPowerCutDuringAMerge(t *testing.T) {
 	needs.Time(t)
 	made, all := backedUpHourly(t, 3)
 	cutPowerDuring(t, made, all, []uint64{1, 2, 3},
-		func(l *Log) error { return l.merge(t.Context(), l.segmentList()) },
+		func(l *Log) error { return l.merge(t.Context(), l.segmentList(), nil) },
 		func(l *Log) bool { return len(l.segments) == 2 })
 }

@@ -20,7 +20,8 @@ type segment struct {
 	ordinal uint64
 	// firstOrdinal is that of the oldest segment that was merged into this one, or else its own.
 	firstOrdinal uint64
-	unmergeable  bool // a merge has failed for good; guarded by the log's background
+	unmergeable  bool      // a merge has failed for good; guarded by the log's background
+	erased       *erasures // those that it is known to be free of; guarded likewise
 	file         string
 	text         textIndex
 	length       fileLength
