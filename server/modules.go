@@ -20,6 +20,8 @@ import (
 	"banyan/server/internal/admin/support"
 	"banyan/server/internal/admin/system"
 	"banyan/server/internal/admin/tenants"
+	"banyan/server/internal/admin/tenants/erasure"
+	"banyan/server/internal/admin/tenants/takeout"
 	"banyan/server/internal/admin/tunnels"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/lifecycle"
@@ -137,6 +139,9 @@ func (n *Node) allModules() []controller.Module {
 	n.router.Changes = changeLog
 	n.audit.Replaced = changeLog.Replaced
 	n.api.Changes = changeLog
+	n.tenants.Erasure = erasure.New(erasure.Config{
+		Env: n.env(), Logs: n.logs, History: n.history, Backups: n.peers.Shelf, Incidents: incidentService.Index, EraseChanges: changeLog.EraseRemoved,
+	})
 	coverageService := coverage.New(coverage.Config{
 		Env: n.env(), Router: n.router, Links: n.peers.Links, Backups: n.peers.Shelf, History: n.history, Checks: n.checks, Alerts: n.alerts, Notify: notifier,
 		OwnBackups: n.backups, SetSince: changeLog.SetSince,
@@ -213,6 +218,8 @@ func (n *Node) allModules() []controller.Module {
 		n.tunnels.Module(),
 		n.support.Module(),
 		n.tenants.Module(),
+		n.tenants.Erasure.Module(),
+		takeout.Module(takeout.Config{Env: n.env(), Router: n.router, Audit: n.audit, History: n.history, Core: api.RestCore{API: n.api}, REST: n.api.TrustingREST()}),
 		coverageService.Module(),
 		n.leavers.Module(),
 		sinks.Module(sinks.Config{Env: n.env(), Router: n.router, Logs: n.logs, Searcher: n.searcher, History: n.history}),
@@ -250,7 +257,9 @@ func (n *Node) compose(context.Context) error {
 	n.brokers = broker.NewStorage(env)
 	n.searcher = search.New(env, n.router)
 	n.withdrawal = withdrawal.New(withdrawal.Config{Env: env, Decider: n.router.Decider, Links: func() *links.Links { return n.peers.Links }})
-	n.searcher.Withdrawn = n.withdrawal.Withdrawn
+	n.searcher.Withdrawn = func(id model.ContextID) bool {
+		return n.logs.All[model.LogEvent].Kept.IsErased(id) || n.withdrawal.Withdrawn(id)
+	}
 	n.history = history.New(history.Config{
 		Env: env, Router: n.router, Audit: n.audit, Links: func() *links.Links { return n.peers.Links },
 		Labels:     func() history.Labeler { return n.query.NodeLabels() },

@@ -321,6 +321,20 @@ paths:
         - {name: expire, in: query, description: "Clear an alert that is not repeated within this time, such as 12h.", schema: *string}
       requestBody: {required: true, content: *json}
       responses: {<<: *intakeErrors, "200": {description: The alerts are stored.}}
+  /v1/tenant-export:
+    get:
+      operationId: exportTenant
+      tags: [operations]
+      summary: Download a tenant's data
+      description: It is for the provider and the tenant's administrators, and is audited. An archive that was cut short cannot be opened.
+      externalDocs: {url: "/help/reference/tenant-leaving#exporting-a-tenant"}
+      parameters:
+        - {name: tenant, in: query, required: true, description: The tenant's name., schema: *string, example: acme}
+      responses:
+        <<: *rightErrors
+        "200": {description: A ZIP archive., content: {application/zip: {}}}
+        "400": *invalid
+        "404": *missing
   /v1/tasks:
     post:
       operationId: startTask

@@ -60,15 +60,15 @@ func (l *Log) IsErased(id model.ContextID) bool {
 	return id.Number == blankContext || l.erasures.Load().through(id) != 0
 }
 
-// ReadErasures brings IsErased up to date, and has the next Maintain carry them out.
-func (l *Log) ReadErasures(ctx context.Context) error {
+// LoadErasures brings IsErased up to date, and has the next Maintain carry them out.
+func (l *Log) LoadErasures(ctx context.Context) error {
 	l.erasedAt.Store(0)
-	_, err := l.readErasures(ctx)
+	_, err := l.loadErasures(ctx)
 	return err
 }
 
-// readErasures returns the same pointer as long as the records are the same.
-func (l *Log) readErasures(ctx context.Context) (*erasures, error) {
+// loadErasures returns the same pointer as long as the records are the same.
+func (l *Log) loadErasures(ctx context.Context) (*erasures, error) {
 	known := l.erasures.Load()
 	var keys []string
 	err := l.store.Records(ctx, ErasureSpace, "", func(key string, _ []byte) error {
@@ -104,7 +104,7 @@ func (l *Log) erase(ctx context.Context, interval time.Duration) error {
 		return nil
 	}
 	l.erasedAt.Store(time.Now().UnixNano())
-	all, err := l.readErasures(ctx)
+	all, err := l.loadErasures(ctx)
 	if err != nil || len(all.keys) == 0 {
 		return err
 	}

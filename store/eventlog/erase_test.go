@@ -30,9 +30,11 @@ func TestErasureBlanksOnlyItsEventsOnDisk(t *testing.T) {
 
 	order, _ := json.Marshal(Erasure{Contexts: []model.ContextID{gone}, Through: l.Last().Time() + model.Time(time.Second)})
 	tx, err := l.node.Begin()
-	if err == nil {
-		_, err = tx.Apply(&store.Commit{Time: arrival, Changes: []store.Change{store.PutRecord{Space: ErasureSpace, Key: "1", Value: order}}})
+	if err != nil {
+		t.Fatal(err)
 	}
+	defer tx.Rollback()
+	_, err = tx.Apply(&store.Commit{Class: store.ClassSettings, Time: arrival, Changes: []store.Change{store.PutRecord{Space: ErasureSpace, Key: "1", Value: order}}})
 	if err == nil {
 		_, err = tx.Commit(l.node.FirstChange())
 	}

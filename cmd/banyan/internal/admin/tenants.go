@@ -35,16 +35,16 @@ func newTenants(c *cli.Invocation) *cobra.Command {
 		`List the tenants with their usage and quotas. HOME is where a tenant's devices, alerts,
 channels and dashboards are. Change quotas and the allow-list with "banyan set".`,
 		"  banyan tenants\n  banyan tenants add acme --allow 10.1.0.0/16\n  banyan set /tenants/acme:max_devices 500")
-	run := cmd.RunE
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		err := run(cmd, args)
+	cmd.RunE = c.Connected(func(ctx context.Context, client *cli.Client, _ []string) error {
+		defer noteStrays(ctx, c, client)
+		err := list.Show(ctx, c, client)
 		if model.KindOf(err) == model.KindNotFound { // the tenants folder is created with the first tenant
 			c.Note("There are no tenants: `banyan tenants add NAME` adds one.")
 			return nil
 		}
 		return err
-	}
-	cmd.AddCommand(newTenantAdd(c), newTenantRemove(c), newTenantUsers(c), newTenantProbes(c), newTenantUsage(c))
+	})
+	cmd.AddCommand(newTenantAdd(c), newTenantAdopt(c), newTenantExport(c), newTenantRemove(c), newTenantUsers(c), newTenantProbes(c), newTenantUsage(c))
 	return cmd
 }
 
@@ -139,22 +139,6 @@ NAME.admin, whose password is printed once, on standard output. If nodes are mou
 	})
 	cmd.ValidArgsFunction = cobra.NoFileCompletions
 	return cmd
-}
-
-func newTenantRemove(c *cli.Invocation) *cobra.Command {
-	return onTenant(c, &cobra.Command{
-		Use:   "remove NAME",
-		Short: "Remove a tenant with everything it has",
-		Long: `Remove a tenant with its users, probes, devices, alerts, channels, dashboards and history. Its
-worker must be reachable. This cannot be undone.`,
-		Example: "  banyan tenants remove acme",
-		Args:    cobra.ExactArgs(1),
-	}, func(ctx context.Context, client *cli.Client, tenant model.Path, args []string) error {
-		if _, err := client.Call(ctx, model.Address{Path: tenant, Name: "delete"}, cli.Named{Texts: cli.Texts("name", args[0])}); err != nil {
-			return err
-		}
-		return c.PrintDone("removed "+tenant.String(), cli.DoneJSON{Mirrored: true})
-	})
 }
 
 func callTenantUsers(ctx context.Context, client *cli.Client, tenant model.Path, function string, pairs ...string) (*apiv1.CallResponse, error) {

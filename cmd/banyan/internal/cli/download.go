@@ -22,6 +22,18 @@ import (
 // Download saves the response of a route in a file. The file gets its name only after its length and
 // digest have been verified.
 func (client *Client) Download(ctx context.Context, op, route, name string, onProgress func(done, total int64)) error {
+	return client.DownloadVerified(ctx, op, route, name, onProgress, func(_ *os.File, size int64, sum []byte, answer *http.Response) error {
+		if answer.Header.Get("Repr-Digest") != "sha-256=:"+base64.StdEncoding.EncodeToString(sum)+":" || size != answer.ContentLength {
+			return io.ErrUnexpectedEOF
+		}
+		return nil
+	})
+}
+
+// DownloadVerified is Download with another check of the file, which has this size and SHA-256.
+func (client *Client) DownloadVerified(ctx context.Context, op, route, name string, onProgress func(done, total int64),
+	verify func(file *os.File, size int64, sum []byte, answer *http.Response) error,
+) error {
 	if err := client.Authenticate(ctx, false); err != nil {
 		return LoginError(op, model.Address{}, err)
 	}
@@ -47,11 +59,7 @@ func (client *Client) Download(ctx context.Context, op, route, name string, onPr
 		if err != nil {
 			return err
 		}
-		digest := answer.Header.Get("Repr-Digest")
-		if digest != "sha-256=:"+base64.StdEncoding.EncodeToString(sum.Sum(nil))+":" || n != answer.ContentLength {
-			return io.ErrUnexpectedEOF
-		}
-		return nil
+		return verify(file, n, sum.Sum(nil), answer)
 	})
 	if body.readErr != nil {
 		return client.downloadError(ctx, op, body.readErr)

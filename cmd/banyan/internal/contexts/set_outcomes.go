@@ -125,7 +125,7 @@ func (b *bulkChange) difference(c *settingsfile.Context, s *settingsfile.Setting
 	if text, typed := b.given.Texts[s.Name]; typed {
 		after, err = model.ParseText(s.Type, text)
 	} else if value := b.given.Values[s.Name]; value.AsInterface() != nil {
-		after, err = typedValue(s.Type, value)
+		after, err = settingsfile.TypedValue(s.Type, value)
 	}
 	switch {
 	case err != nil:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"banyan/access"
 	"banyan/model"
@@ -63,7 +64,40 @@ func (s *Service) erase(ctx context.Context, who access.Principal, q *query) (*a
 	if err := s.eraseSecrets(ctx, entries, rows, s.auditRow(ctx, who, q, fmt.Sprintf("%d changes", len(rows)))); err != nil {
 		return nil, err
 	}
-	return &answer{Rows: rows}, s.rewrite(ctx, s.log, entries, func(document []byte, indexes []int) ([]byte, error) {
+	return &answer{Rows: rows}, s.eraseEntries(ctx, entries)
+}
+
+// EraseRemoved deletes the changes of the wanted paths, with their secrets: those of removed contexts, up to
+// the time of their removal.
+func (s *Service) EraseRemoved(ctx context.Context, until model.Time, wanted func(model.Path) bool) error {
+	s.rewriting.Lock()
+	defer s.rewriting.Unlock()
+	entries := entrySet{}
+	var rows []row
+	err := s.scan(ctx, func(at slot) bool { return at.time <= until+model.Time(time.Minute) }, func(c *change) {
+		if c.lineage.exists() {
+			return
+		}
+		// The entries of the removal itself come a moment later, and so may those of a new tenant of that name.
+		isOfSuccessor := c.time > until && c.Tenant != "" && len(s.cfg.Tree.ByID(s.idOf(c.Tenant))) > 0
+		if !isOfSuccessor && wanted(c.Path) {
+			entries[c.at] = append(entries[c.at], c.index)
+			rows = append(rows, row{Path: c.Path})
+		}
+	})
+	if err != nil || len(rows) == 0 {
+		return err
+	}
+
+	audited := store.Audit{Who: "banyan", From: "the node itself", Operation: operationErase, Path: "/tenants", What: fmt.Sprintf("%d changes of a removed tenant", len(rows)), Outcome: audit.OutcomeDone}
+	if err := s.eraseSecrets(ctx, entries, rows, audited); err != nil {
+		return err
+	}
+	return s.eraseEntries(ctx, entries)
+}
+
+func (s *Service) eraseEntries(ctx context.Context, entries entrySet) error {
+	return s.rewrite(ctx, s.log, entries, func(document []byte, indexes []int) ([]byte, error) {
 		var r record
 		if err := decode(document, &r); err != nil {
 			return nil, err

@@ -72,7 +72,7 @@ var NodeSchema = model.Schema{
 		variableAuditHead: {Name: "audit_head", Type: model.TypeString,
 			Description: "Last row of the audit log, as NUMBER:HASH. Save it elsewhere to verify later that the log has not been altered."},
 	}, backups.BackupVariables, []model.Variable{certificateVariable}, cluster.Variables, fleet.SystemVariables, cabling.SystemVariables,
-		history.SystemVariables, writeVariables, upgrades.SystemVariables, memoryVariables, []model.Variable{releases.SystemVariable, damage.SystemVariable}),
+		history.SystemVariables, writeVariables, upgrades.SystemVariables, memoryVariables, []model.Variable{releases.SystemVariable, damage.SystemVariable, isolation.ProblemVariable}),
 }
 
 // The variables of a node.

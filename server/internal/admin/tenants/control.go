@@ -12,7 +12,6 @@ import (
 	"banyan/server/internal/alerting/alerts/builtin"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
-	"banyan/server/internal/core/router"
 	"banyan/server/internal/workflows/incidents/keeper"
 	"banyan/store"
 	"banyan/tree"
@@ -31,7 +30,10 @@ type tenantController struct {
 // Check validates a tenant's settings, and chooses the worker of a new one.
 func (t tenantController) Check(ctx context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
-		return checkRemove(p)
+		if err := checkRemove(p); err != nil {
+			return err
+		}
+		return t.markRemoval(ctx, p)
 	}
 	if err := checkSettings(p); err != nil {
 		return err
@@ -87,6 +89,9 @@ func (t tenantController) checkCreate(ctx context.Context, p *controller.Proposa
 	}
 	if hasAnything(p.Tree, p.Path) || hasMountPoint(p.Tree, p.Path) { // existing contexts were not checked against a tenant's restrictions
 		return model.Errorf(model.KindExists, "there is already something at or below %s", p.Path)
+	}
+	if err := t.adoptSettings(p); err != nil {
+		return err
 	}
 	if err := t.chooseWorker(ctx, p); err != nil {
 		return err
@@ -198,6 +203,9 @@ func deviceDown(tenant model.Path) (settings []store.Setting) {
 // provisionAll completes the tenants whose creation a crash interrupted, and those from a release
 // without checks.
 func (s *Service) provisionAll(ctx context.Context) error {
+	if err := s.loadRemovals(ctx); err != nil {
+		return err
+	}
 	s.eachTenant(func(tenant *tree.Context, _ *account) {
 		if children, _ := s.Tree.Children(tenant.Path, "", 1); len(children) > 0 {
 			s.completeChecks(ctx, tenant)
@@ -220,10 +228,13 @@ func (t tenantController) Call(ctx context.Context, at *tree.Context, function s
 	if slices.ContainsFunc(fleetFunctions, func(f model.Function) bool { return f.Name == function }) {
 		return t.callFleet(ctx, at, function, given, by)
 	}
+	if function == functionAdopt {
+		return nil, t.adopt(ctx, at, given.Text(isolation.SettingWorker, ""), by)
+	}
 	if given.Text("name", "") != at.Path.Base() {
 		return nil, model.Errorf(model.KindInvalid, "to confirm, give name=%s", at.Path.Base())
 	}
-	return nil, t.delete(ctx, at, by)
+	return t.delete(ctx, at, by, given["dry_run"].Bool())
 }
 
 func (s *Service) addEvent(ctx context.Context, tenant *tree.Context, given controller.Arguments) error {
@@ -239,58 +250,6 @@ func (s *Service) addEvent(ctx context.Context, tenant *tree.Context, given cont
 	}
 	_, err = s.Logs.All[model.LogEvent].Offer(ctx, tenant.ID, []model.Event{event}, nil)
 	return err
-}
-
-// delete removes a tenant with the caller's rights. The worker's part is removed first, so that nothing
-// is removed while the worker is unreachable.
-func (s *Service) delete(ctx context.Context, tenant *tree.Context, by access.Principal) error {
-	s.placing.Lock()
-	defer s.placing.Unlock()
-	remove := func(path model.Path) error {
-		_, err := s.Router.Execute(ctx, by, router.Request{Op: controller.OpRemove, Path: path, Below: true})
-		return err
-	}
-	users := usersOf(s.Tree, tenant)
-	for i := range users {
-		if !s.Router.Decide(by, access.Entity{Path: users[i].Path, Kind: controller.KindUser}, model.RightAdminister, true).Allowed {
-			return model.Errorf(model.KindDenied, "administer on %s is also needed, to remove the tenant's users", controller.UsersPath)
-		}
-	}
-	if err := s.deleteProbes(ctx, tenant, by); err != nil {
-		return err
-	}
-	if home := homeOf(tenant); home != tenant.Path && s.Router.Has(home) {
-		if err := remove(home); err != nil {
-			return err
-		}
-		s.await(ctx, func() bool { return !hasAnything(s.Tree, home) })
-	}
-	for i := range users {
-		if err := remove(users[i].Path); err != nil {
-			return err
-		}
-	}
-	return remove(tenant.Path)
-}
-
-// deleteProbes removes the probes of a tenant, here or on its worker.
-func (s *Service) deleteProbes(ctx context.Context, tenant *tree.Context, by access.Principal) error {
-	s.provisionProbes(ctx)                                    // one that the provider has just invited has no context yet
-	folder, _ := homeOf(tenant).Child(isolation.FolderProbes) // five short segments always fit
-	var probes []model.Path
-	s.Tree.Walk(folder, nil, func(c *tree.Context) bool {
-		if c.Schema.Kind == isolation.KindProbe {
-			probes = append(probes, c.Path)
-		}
-		return true
-	})
-
-	for _, path := range probes {
-		if _, err := s.Router.Execute(ctx, by, router.Request{Op: controller.OpCall, Path: path, Name: functionDelete}); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // workerTimeout bounds each wait for a worker.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/admin/tenants/erasure"
 	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/alerting/oncall"
 	"banyan/server/internal/core/audit"
@@ -49,6 +50,8 @@ type Config struct {
 // Service is the module.
 type Service struct {
 	Config
+	Erasure *erasure.Service // it is made later, and set before the node runs
+
 	// OnCall and Console, which returns the address of this node's console, must be set before the node starts.
 	OnCall  *oncall.Service
 	Console func() string
@@ -56,7 +59,7 @@ type Service struct {
 	Fleet         *fleet.Fleet
 	TunnelRecords func(context.Context, audit.Finder, controller.Arguments) ([]model.Argument, error)
 
-	wakePublisher, wakePlacer, wakeTrimmer, wakeRestorer, wakeProvisioner, wakeAuditor chan struct{}
+	wakePublisher, wakePlacer, wakeTrimmer, wakeRestorer, wakeProvisioner, wakeAuditor, wakeRemover chan struct{}
 
 	placing sync.Mutex // keeps placement and new users from overtaking the deletion of a tenant
 
@@ -74,6 +77,7 @@ type Service struct {
 // account holds the usage and the runtime state of a tenant.
 type account struct {
 	id      model.ContextID
+	remover string // whose rights apply to its removal, if that has begun
 	problem string // why its settings could not be applied at its worker
 
 	contacts contactsVersion
@@ -97,7 +101,7 @@ type account struct {
 func New(cfg Config) *Service {
 	cfg.Log = cfg.Log.Named("tenants")
 	s := &Service{
-		Config: cfg, accounts: map[model.Path]*account{}, deleted: map[model.Path]bool{},
+		Config: cfg, accounts: map[model.Path]*account{}, deleted: map[model.Path]bool{}, wakeRemover: make(chan struct{}, 1),
 		wakePublisher: make(chan struct{}, 1), wakePlacer: make(chan struct{}, 1), wakeTrimmer: make(chan struct{}, 1),
 		wakeRestorer: make(chan struct{}, 1), wakeProvisioner: make(chan struct{}, 1), admitted: map[model.Path]placement{},
 		wakeAuditor: make(chan struct{}, 1),
@@ -116,12 +120,16 @@ func (s *Service) Module() controller.Module {
 			{Schema: tenantSchema, Kind: controller.Kind{Controller: tenantController{Service: s}, Folder: isolation.Root, Implied: isCopyOfContacts}},
 			{Schema: usersSchema, Kind: controller.Kind{Controller: usersController{Service: s}, Fixed: true, Confidential: true, Shows: map[string]bool{functionList: true, functionAudit: true, functionTunnels: true}}},
 			{Schema: probeSchema, Kind: controller.Kind{Controller: probeController{Service: s}, Folder: model.MustPath("/" + isolation.FolderProbes), Confidential: true}},
+			erasure.Declaration,
 		},
+		Checks:  s.checkStrays,
 		Observe: s.observe,
 		Start:   s.provisionAll,
 		Tasks: []controller.Task{
 			s.task("tenant usage", time.Second, s.wakePublisher, s.publisher()),
 			s.task("tenant placement", 2*time.Second, s.wakePlacer, s.placeAll),
+			s.task("tenant removals", 5*time.Second, s.wakeRemover, s.resumeRemovals),
+			{Name: "stray tenants", Run: s.watchStrays},
 			s.task("tenant checks", 10*time.Second, s.wakeRestorer, s.restoreChecks),
 			s.task("tenant probes", 10*time.Second, s.wakeProvisioner, s.provisionProbes),
 			s.task("tenant audit logs", time.Minute, s.wakeAuditor, s.noteAuditScopes),
@@ -185,6 +193,7 @@ func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
 	}
 	if tenants {
 		controller.Signal(s.wakePublisher)
+		controller.Signal(s.wakeRemover)
 		controller.Signal(s.wakePlacer)
 		controller.Signal(s.wakeTrimmer)
 		controller.Signal(s.wakeAuditor)

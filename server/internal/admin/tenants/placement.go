@@ -97,6 +97,11 @@ func (s *Service) errNotPlaced(tenant *tree.Context) error {
 	return &model.Error{Kind: model.KindUnavailable, Detail: detail + controller.Because(cause.Sample.Value.Text()), Remedy: "see " + address.String()}
 }
 
+// isOfFrontNode reports whether a setting is not passed on to the worker.
+func isOfFrontNode(setting string) bool {
+	return slices.Contains([]string{isolation.SettingWorker, settingReserveWorker, isolation.SettingAllowStatusPage}, setting)
+}
+
 // syncRequests returns the requests that would make the worker's tenant match the front node's.
 func (s *Service) syncRequests(tenant *tree.Context) (requests []router.Request) {
 	home := homeOf(tenant)
@@ -108,7 +113,7 @@ func (s *Service) syncRequests(tenant *tree.Context) (requests []router.Request)
 	create := router.Request{Op: controller.OpCreate, Path: home, Kind: isolation.Kind, Label: tenant.Label}
 	for _, setting := range tenantSchema.Settings {
 		switch wanted := tenant.SettingNamed(setting.Name); {
-		case setting.Name == isolation.SettingWorker, setting.Name == settingReserveWorker, setting.Name == isolation.SettingAllowStatusPage:
+		case isOfFrontNode(setting.Name):
 		case isContactSetting(setting.Name): // see sendContacts
 		case setting.Name == isolation.SettingMaxProbes && !knowsProbes && wanted.Equal(setting.Default):
 		case !there || placed.Schema.Kind != isolation.Kind:
@@ -155,8 +160,11 @@ func (s *Service) place(ctx context.Context, path model.Path) error {
 	s.placing.Lock()
 	defer s.placing.Unlock()
 	tenant, there := isolation.At(s.Tree, path)
-	if !there {
+	if !there || s.removerOf(&tenant) != "" {
 		return nil
+	}
+	if err := s.checkNoTwin(&tenant); err != nil {
+		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, workerTimeout)
 	defer cancel()

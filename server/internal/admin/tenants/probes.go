@@ -6,6 +6,7 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/admin/tenants/erasure"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/federation/links"
@@ -103,6 +104,12 @@ func (s *Service) deleteProbe(ctx context.Context, at *tree.Context) error {
 
 // unlink removes the link and the mount of a probe, in one commit with further changes.
 func (s *Service) unlink(ctx context.Context, probe isolation.Probe, changes ...store.Change) error {
+	tenant, _ := isolation.At(s.Tree, probe.Point)
+	if link, there := s.Enrolment.LinkNamed(probe.Link); there {
+		if node, err := model.ParseNodeID(link.SettingNamed(links.SettingPeer).Text()); err == nil {
+			changes = append(changes, erasure.NoteProbe(tenant.ID, node))
+		}
+	}
 	for _, folder := range []model.Path{controller.LinksPath, controller.MountsPath} {
 		path, _ := folder.Child(probe.Link) // it was checked when the link was made
 		if c, there := s.Tree.Lookup(path); there {

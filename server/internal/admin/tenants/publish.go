@@ -76,6 +76,8 @@ func (s *Service) stateOf(tenant *tree.Context, a *account) (state, detail strin
 	problem := a.problem
 	s.mu.Unlock()
 	switch {
+	case s.removerOf(tenant) != "":
+		return stateFailing, "its removal has begun, and has not ended yet"
 	case worker == "":
 	case !s.reachable(worker):
 		return stateStale, "the worker " + worker + " is unreachable"

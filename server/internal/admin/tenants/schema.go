@@ -108,8 +108,13 @@ var tenantSchema = model.Schema{
 				text("message", false, "What happened."), text("severity", true, "debug, info (the default), notice, warning, error or critical."),
 				text("name", true, "The type of event, by default message."), text("source", true, "What it is about, such as a serial number."),
 			}},
-		{Name: functionDelete, Right: model.RightAdminister, Local: true, Description: "Removes the tenant with its users, its contexts and their history.",
-			Parameters: []model.Field{text("name", false, "The tenant's name, as a confirmation.")}},
+		{Name: functionDelete, Right: model.RightAdminister, Local: true, Description: "Removes the tenant with its users, its contexts, its history and its events, on every tier.",
+			Parameters: []model.Field{
+				text("name", false, "The tenant's name, as a confirmation."),
+				{Name: "dry_run", Type: model.TypeBool, Optional: true, Description: "Only list what would go and what would stay."},
+			},
+			Results: []model.Field{{Name: "items", Type: model.TypeTable, Description: "What goes, and what stays until when. The columns are outcome, what and detail."}}},
+		adoptFunction,
 	}, fleetFunctions...),
 }
 

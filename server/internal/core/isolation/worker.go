@@ -85,3 +85,8 @@ func placedHome(in controller.View, path model.Path) (model.Path, bool) {
 	}
 	return Home(tenant.Path, point.Base()), true
 }
+
+// ProblemVariable is the variable of /system that the built-in alert tenant-failing watches.
+var ProblemVariable = model.Variable{
+	Name: "tenant_problem", Type: model.TypeString, Description: "Names the tenants on this node's workers that it has not placed there. Empty if there are none.",
+}

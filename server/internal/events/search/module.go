@@ -35,7 +35,7 @@ type Searcher struct {
 	controller.Env
 	Router *router.Router
 	remote Remote
-	// Withdrawn reports whether a provider has withdrawn a context. Nobody sees its events then.
+	// Withdrawn reports whether a provider has withdrawn a context, or its tenant was removed. Nobody sees its events then.
 	Withdrawn func(model.ContextID) bool
 
 	withoutPlace atomic.Uint64 // see findUpgrade

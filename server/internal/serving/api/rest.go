@@ -13,18 +13,27 @@ import (
 // restHandler serves the REST API through the gRPC handlers. It is built for the first request,
 // since deriving the routes' schemas would slow the start of probes that never get one.
 func (a *API) restHandler() http.Handler {
-	built := sync.OnceValue(a.newREST)
+	built := sync.OnceValue(func() http.Handler {
+		return a.newREST(func(r *http.Request, requirement access.Requirement) (context.Context, error) {
+			return a.authenticateRequest(r.Context(), requirement, r.Header, r.RemoteAddr)
+		})
+	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { built().ServeHTTP(w, r) })
 }
 
-func (a *API) newREST() http.Handler {
+// TrustingREST returns the REST API for a module that reads on behalf of the caller in a request's context.
+// It suits only the operations that filter by the caller's rights themselves.
+func (a *API) TrustingREST() func() http.Handler {
+	return sync.OnceValue(func() http.Handler {
+		return a.newREST(func(r *http.Request, _ access.Requirement) (context.Context, error) { return r.Context(), nil })
+	})
+}
+
+func (a *API) newREST(enter rest.Enter) http.Handler {
 	return rest.New(rest.Config{
 		Core: RestCore{a}, Alerts: a.node.Alerts, Logger: a.node.Log.Named("rest"), MaxBody: MaxBodyBytes,
 		Catalog: a.Catalog, Sites: a.Sites, Account: a.node.Auth.Account, Overview: a.node.Status,
-		History: a.node.History, Reports: a.Reports, Incidents: a.Incidents, Reviews: a.Reviews, Coverage: a.Coverage, Changes: a.Changes,
-		Enter: func(r *http.Request, requirement access.Requirement) (context.Context, error) {
-			return a.authenticateRequest(r.Context(), requirement, r.Header, r.RemoteAddr)
-		},
+		History: a.node.History, Reports: a.Reports, Incidents: a.Incidents, Reviews: a.Reviews, Coverage: a.Coverage, Changes: a.Changes, Enter: enter,
 	})
 }
 

@@ -1,14 +1,13 @@
 <!-- The tenants with their usage. A tenant's own administrator sees one row. -->
 <script lang="ts">
   import { PagedContexts } from '../../../api/paged.svelte';
-  import { call, find } from '../../../api/tree';
+  import { find } from '../../../api/tree';
   import { readingKey, stateKey } from '../../../format/order';
   import { base, title } from '../../../format/paths';
   import { plural } from '../../../format/words';
   import { openDialog, toastFailure } from '../../../state/overlays.svelte';
   import { route } from '../../../state/route.svelte';
   import { session } from '../../../state/session.svelte';
-  import Confirm from '../../../ui/Confirm.svelte';
   import Empty from '../../../ui/Empty.svelte';
   import SearchField from '../../../ui/SearchField.svelte';
   import Loaded from '../../../ui/Loaded.svelte';
@@ -17,7 +16,9 @@
   import SortedTable from '../../../ui/SortedTable.svelte';
   import Status from '../../../ui/Status.svelte';
   import { openSignOn } from '../../signin/providers';
+  import ExportDialog from './ExportDialog.svelte';
   import ProbesDialog from './ProbesDialog.svelte';
+  import RemoveDialog from './RemoveDialog.svelte';
   import Usage from './Usage.svelte';
   import UsersDialog from './UsersDialog.svelte';
 
@@ -30,14 +31,6 @@
   );
   const textOf = (path: string, name: string) => String(listing.get(path, name)?.value ?? '');
 
-  const remove = (path: string, name: string) =>
-    openDialog(Confirm, {
-      title: `Remove ${name}?`,
-      text: 'Its users, probes, devices, alerts, channels, dashboards and history are deleted. This cannot be undone.',
-      submit: 'Remove tenant',
-      run: () => call(`${path}:delete`, { texts: { name: base(path) } }),
-    });
-
   function actions(path: string, name: string): MenuItem[] {
     const items: MenuItem[] = [
       {
@@ -47,7 +40,10 @@
       },
       { label: 'Single sign-on…', icon: 'key', run: () => openSignOn(path).catch(toastFailure) },
     ];
-    if (session.can(path, 'administer')) items.push({ label: 'Remove', icon: 'remove', run: () => remove(path, name) });
+    if (session.can(`${path}/users`, 'administer'))
+      items.push({ label: 'Export data', icon: 'download', run: () => openDialog(ExportDialog, { path, name }) });
+    if (session.can(path, 'administer'))
+      items.push({ label: 'Remove', icon: 'remove', run: () => openDialog(RemoveDialog, { path, name }) });
     return items;
   }
 </script>

@@ -231,6 +231,11 @@ var Definitions = map[string]map[string]model.Value{
 		"severity": model.String("error"), "message": model.String("the desk {path} does not work: {vars.detail}"),
 		"delay": model.Duration(5 * time.Minute), "close_after": model.Duration(0),
 	},
+	"tenant-failing": {
+		"watch": model.String("/tenants/*:detail, /system:tenant_problem"), "when": model.String(`value != "" && (kind != "tenant" || vars.state == "failing")`),
+		"severity": model.String("critical"), "message": model.String("{label} needs attention: {value}"),
+		"delay": model.Duration(30 * time.Second), "close_after": model.Duration(0),
+	},
 	"directory-failing": {
 		"watch": model.String("/system/sso/*:problem"), "when": model.String(`kind == "ldap" && value != ""`),
 		"severity": model.String("error"), "message": model.String("the directory {path} does not work: {value}"),
