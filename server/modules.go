@@ -139,9 +139,10 @@ func (n *Node) allModules() []controller.Module {
 	n.router.Changes = changeLog
 	n.audit.Replaced = changeLog.Replaced
 	n.api.Changes = changeLog
-	n.tenants.Erasure = erasure.New(erasure.Config{
+	eraser := erasure.New(erasure.Config{
 		Env: n.env(), Logs: n.logs, History: n.history, Backups: n.peers.Shelf, Incidents: incidentService.Index, EraseChanges: changeLog.EraseRemoved,
 	})
+	n.tenants.Erasure = eraser
 	coverageService := coverage.New(coverage.Config{
 		Env: n.env(), Router: n.router, Links: n.peers.Links, Backups: n.peers.Shelf, History: n.history, Checks: n.checks, Alerts: n.alerts, Notify: notifier,
 		OwnBackups: n.backups, SetSince: changeLog.SetSince,
@@ -218,7 +219,7 @@ func (n *Node) allModules() []controller.Module {
 		n.tunnels.Module(),
 		n.support.Module(),
 		n.tenants.Module(),
-		n.tenants.Erasure.Module(),
+		eraser.Module(),
 		takeout.Module(takeout.Config{Env: n.env(), Router: n.router, Audit: n.audit, History: n.history, Core: api.RestCore{API: n.api}, REST: n.api.TrustingREST()}),
 		coverageService.Module(),
 		n.leavers.Module(),

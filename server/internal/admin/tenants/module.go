@@ -36,6 +36,12 @@ type History interface {
 	Forget(ctx context.Context, below model.Path) (done bool, err error)
 }
 
+// Erasure deletes what is stored of removed tenants. See erasure.Service.
+type Erasure interface {
+	Inventory(ctx context.Context, tenant *tree.Context, users int) (*model.Table, error)
+	Round(ctx context.Context) (unfinished bool)
+}
+
 // Config is what the module needs.
 type Config struct {
 	controller.Env
@@ -50,7 +56,7 @@ type Config struct {
 // Service is the module.
 type Service struct {
 	Config
-	Erasure *erasure.Service // it is made later, and set before the node runs
+	Erasure Erasure // it is made later, and set before the node runs
 
 	// OnCall and Console, which returns the address of this node's console, must be set before the node starts.
 	OnCall  *oncall.Service

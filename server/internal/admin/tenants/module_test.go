@@ -15,6 +15,7 @@ import (
 	"banyan/server/internal/workflows/incidents/keeper"
 	"banyan/server/moduletest"
 	"banyan/store"
+	"banyan/tree"
 )
 
 // slowHistory holds history below some paths, each for a number of calls of Forget.
@@ -34,6 +35,14 @@ func (h *slowHistory) Forget(_ context.Context, below model.Path) (done bool, er
 	return h.calls[below] == 0, nil
 }
 
+type noErasure struct{}
+
+func (noErasure) Round(context.Context) bool { return false }
+
+func (noErasure) Inventory(context.Context, *tree.Context, int) (*model.Table, error) {
+	return &model.Table{Columns: []model.Column{{Name: "what", Type: model.TypeString}}}, nil
+}
+
 // start runs the module without probes and devices. Of alerts, checks and incidents it has only the kinds, since
 // each tenant gets contexts of them.
 func start(t *testing.T, history *slowHistory) *moduletest.Node {
@@ -41,6 +50,7 @@ func start(t *testing.T, history *slowHistory) *moduletest.Node {
 		s := New(Config{
 			Env: n.Env, Policies: n.Auth.Policies, Router: n.Router, Logs: n.Logs, History: history,
 		})
+		s.Erasure = noErasure{}
 		n.Commits.Room = func(changes []store.Change) error { return s.Admit(changes, nil) }
 		return []controller.Module{
 			{Name: "alerts", Kinds: alerts.New(alerts.Config{Env: n.Env, Router: n.Router}).Module().Kinds},
