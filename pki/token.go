@@ -43,6 +43,7 @@ type Token struct {
 	// Again marks a token that renews an existing link: each end pins the other's current root, and
 	// the one that dials gains the other's addresses.
 	Again bool
+	Asks  Asks // what a joining provider is asked to grant
 }
 
 // NewToken returns t with a new secret. A zero expiry means TokenLifetime from now.
@@ -54,9 +55,9 @@ func NewToken(t Token, now time.Time) (Token, error) {
 }
 
 // NewReusableToken returns a token for many probes, which dial the inviter and provide to it. Only the
-// inviter knows that it is reusable, so probes of any release can redeem it.
-func NewReusableToken(inviter model.NodeID, addresses []string, now time.Time, lifetime time.Duration) (Token, error) {
-	return newToken(Token{Addresses: addresses, Node: inviter, Expires: now.Add(lifetime), Inviter: RoleConsumer, JoinDials: true}, now, MaxReusableLifetime)
+// inviter knows that it is reusable, so probes of any release can redeem it, unless it has asks.
+func NewReusableToken(inviter model.NodeID, addresses []string, asks Asks, now time.Time, lifetime time.Duration) (Token, error) {
+	return newToken(Token{Addresses: addresses, Node: inviter, Expires: now.Add(lifetime), Inviter: RoleConsumer, JoinDials: true, Asks: asks}, now, MaxReusableLifetime)
 }
 
 func newToken(t Token, now time.Time, maxLifetime time.Duration) (Token, error) {
@@ -84,12 +85,15 @@ func (t Token) check() error {
 	if t.Node.IsZero() || !knownRole || t.Secret.bytes == nil {
 		return model.Errorf(model.KindInvalid, "an invitation names its node, a role and a secret")
 	}
-	return nil
+	if t.Asks != (Asks{}) && t.Inviter != RoleConsumer {
+		return model.Errorf(model.KindInvalid, "only a consumer's invitation can ask for grants")
+	}
+	return t.Asks.Check()
 }
 
 // A token's text is the prefix followed, in base64url, by: the length of the rest (2 bytes), flags,
 // expiry in seconds (8), node ID (32), secret (16), the number of addresses, each address with a
-// length prefix, and the first 4 bytes of the SHA-256 of everything before. The checksum catches
+// length prefix, any asks, and the first 4 bytes of the SHA-256 of everything before. The checksum catches
 // copying mistakes. It need not stop forgery, because an altered token simply fails to join.
 const (
 	tokenPrefix   = "banyan1."
@@ -100,6 +104,7 @@ const (
 	flagJoinDials = 2
 	flagRecovery  = 4
 	flagAgain     = 8
+	flagAsks      = 16
 )
 
 // Reveal returns the token's text, including the secret, to give to the joining node.
@@ -118,6 +123,9 @@ func (t Token) Reveal() string {
 	if t.Again {
 		flags |= flagAgain
 	}
+	if t.Asks != (Asks{}) {
+		flags |= flagAsks
+	}
 	raw = append(raw, flags)
 	raw = binary.BigEndian.AppendUint64(raw, uint64(t.Expires.Unix()))
 	raw = append(raw, t.Node[:]...)
@@ -125,6 +133,9 @@ func (t Token) Reveal() string {
 	raw = append(raw, byte(len(t.Addresses)))
 	for _, address := range t.Addresses {
 		raw = append(append(raw, byte(len(address))), address...)
+	}
+	if flags&flagAsks != 0 {
+		raw = t.Asks.appendTo(raw)
 	}
 	binary.BigEndian.PutUint16(raw, uint16(len(raw)-2+tokenChecksum))
 	sum := sha256.Sum256(raw)
@@ -191,7 +202,7 @@ func parseBody(body []byte) (Token, error) {
 	}
 	flags := body[2]
 	seconds := int64(binary.BigEndian.Uint64(body[3:]))
-	if flags&^(flagProvider|flagJoinDials|flagRecovery|flagAgain) != 0 || seconds < 0 || seconds > maxSeconds {
+	if flags&^(flagProvider|flagJoinDials|flagRecovery|flagAgain|flagAsks) != 0 || seconds < 0 || seconds > maxSeconds {
 		return Token{}, malformed
 	}
 	t := Token{Expires: time.Unix(seconds, 0).UTC(), Inviter: RoleConsumer, JoinDials: flags&flagJoinDials != 0, Recovery: flags&flagRecovery != 0, Again: flags&flagAgain != 0,
@@ -208,7 +219,11 @@ func parseBody(body []byte) (Token, error) {
 		t.Addresses = append(t.Addresses, string(rest[1:1+rest[0]]))
 		rest = rest[1+int(rest[0]):]
 	}
-	if len(rest) > 0 || t.check() != nil {
+	complete := len(rest) == 0
+	if flags&flagAsks != 0 {
+		t.Asks, complete = parseAsks(rest)
+	}
+	if !complete || t.check() != nil {
 		return Token{}, malformed
 	}
 	return t, nil

@@ -359,6 +359,7 @@ func (n *Node) compose(context.Context) error {
 	maps.Copy(calls, n.support.Calls())
 	maps.Copy(calls, n.tunnels.Calls())
 	maps.Copy(calls, n.tasks.Calls())
+	maps.Copy(calls, n.tenants.Calls())
 	maps.Copy(calls, n.fleet.Calls())
 	maps.Copy(calls, n.upgrades.Calls())
 	maps.Copy(calls, n.topology.Calls())

@@ -101,9 +101,10 @@ var matrixKinds = map[string]matrixEntry{
 	"ldap":    notOverALink,
 	"display": notOverALink, "user": aboutUsers, "role": aboutUsers, "token": aboutUsers, "foreign-user": aboutUsers, "tenant-users": aboutUsers,
 	"status-page": notOverALink, "status-notice": notOverALink,
-	"tenant-sign-on": {only: "TestTenantFeatures has it"},
-	"tenant-probe":   {only: "TestTenantManagesItsOwnProbes has it"},
-	"tenant":         {only: "TestTenantReachesNoOtherThroughItsContexts has it"},
+	"tenant-sign-on":    {only: "TestTenantFeatures has it"},
+	"tenant-invitation": {only: "TestTenantFeatures has it"},
+	"tenant-probe":      {only: "TestTenantManagesItsOwnProbes has it"},
+	"tenant":            {only: "TestTenantReachesNoOtherThroughItsContexts has it"},
 }
 
 // matrixArguments are given to the functions that need them. The key is KIND:FUNCTION or FUNCTION.
@@ -122,6 +123,7 @@ var matrixArguments = map[string][]string{
 	"devices:scan": {"addresses=,"},
 
 	"review_authored": {"user=nobody"}, "hand_over_authored": {"user=nobody"}, "stop_authored": {"user=nobody"},
+	"add_tenant": {"name=a", "template=x"}, "template_variables": {"template=x"},
 
 	"discover": {"subnet=no subnet"}, "download": {"id={run}"}, "log": {"run=1"}, "cancel": {"run=1"}, "behind": {"position=1"},
 	"acknowledge": {"id={id}"}, "unacknowledge": {"id={id}"}, "shelve": {"id={id}", "until={in an hour}"}, "unshelve": {"id={id}"}, "assign": {"id={id}"},

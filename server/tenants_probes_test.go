@@ -82,7 +82,7 @@ func TestTenantManagesItsOwnProbes(t *testing.T) {
 		probe.refuses("withdrawn", probe.token, "call /links:join", "token="+replaced)
 		c.joinProbe(probe, acme, token)
 		for address, want := range map[string]string{
-			"/links/acme.plant-2:role": "consumer", "/links/acme.plant-2:dials": "false", "/links/acme.plant-2:keep_backups": "0",
+			"/links/acme.plant-2:role": "consumer", "/links/acme.plant-2:dials": "false", "/links/acme.plant-2:keep_backups": "16777216",
 			"/mounts/acme.plant-2:path": acme.own + plantSite,
 		} {
 			c.worker.until(address, want)

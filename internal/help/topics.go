@@ -241,6 +241,7 @@ var topics = map[string]string{
 	"kind/table":               "reference/reports#tables",
 	"kind/task":                "reference/tasks",
 	"kind/tenant":              "reference/tenants#adding-a-tenant",
+	"kind/tenant-invitation":   "reference/tenant-onboarding#one-invitation-for-many-probes",
 	"kind/tenant-probe":        "reference/tenants#probes",
 	"kind/tenant-removal":      "reference/tenant-leaving#copies-on-other-tiers",
 	"kind/tenant-users":        "reference/tenants#users",

@@ -140,7 +140,7 @@ func (i *instance) placeOf(n *yaml.Node, own place) place {
 	var collect func(n *yaml.Node, depth int)
 	collect = func(n *yaml.Node, depth int) {
 		for _, found := range variablePattern.FindAllString(n.Value, -1) {
-			if c, given := i.values[found[2:len(found)-1]]; given {
+			if c, given := i.values[found[2:len(found)-1]]; given && c.at.file != "" {
 				cells = append(cells, c)
 			}
 		}

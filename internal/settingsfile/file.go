@@ -27,6 +27,10 @@ type File struct {
 	problems *problems
 	reader   *yamlfile.Reader
 
+	// A tenant template has the path that its own are relative to, and variables for all of its texts.
+	home    model.Path
+	globals *instance
+
 	emptyLists []text  // the spreadsheets that give no instance
 	footers    []place // where lists have lines that were left out, and could be instances
 }
@@ -62,15 +66,16 @@ type Open func(name string) ([]byte, error)
 // Read parses a settings file. The error lists all structural problems in it and in the CSV files
 // that it refers to. If the file HasBadRows, Plan can still be called, to find its other problems.
 func Read(name string, source []byte, open Open) (*File, error) {
-	f := &File{Name: name, byPath: map[model.Path]*desiredContext{}, reader: &yamlfile.Reader{
-		File: name, What: "set of settings", MaxBytes: MaxFileBytes,
-		Begin: "begin with `contexts:`, and below it paths; `banyan export` writes such a file",
-	}}
-	f.problems = newProblems(f.reader)
+	f := newFile(name, "set of settings", "begin with `contexts:`, and below it paths; `banyan export` writes such a file")
 	if root := f.reader.Document(source); root != nil {
 		f.document(root, open)
 	}
 	return f, f.problems.err()
+}
+
+func newFile(name, what, begin string) *File {
+	reader := &yamlfile.Reader{File: name, What: what, MaxBytes: MaxFileBytes, Begin: begin}
+	return &File{Name: name, byPath: map[model.Path]*desiredContext{}, reader: reader, problems: newProblems(reader)}
 }
 
 // HasBadRows reports whether the file's spreadsheets have problems, while the file itself has none, and
@@ -108,6 +113,11 @@ func (f *File) document(root *yaml.Node, open Open) {
 			instances = e.Value
 		}
 	})
+	f.contexts(contexts, templates, instances, open)
+}
+
+// contexts reads the parts of a file that define contexts. Each may be nil.
+func (f *File) contexts(contexts, templates, instances *yaml.Node, open Open) {
 	if contexts != nil {
 		entries, _ := f.reader.Mapping(contexts, "contexts")
 		for _, e := range entries {
@@ -133,12 +143,13 @@ func (f *File) scope(n *yaml.Node) model.Path {
 }
 
 func (f *File) context(e yamlfile.Entry) {
-	path, err := model.ParsePath(e.Name)
+	written, _, _ := f.expand(e.Name, f.here(e.Key), f.globals)
+	path, err := model.ParsePath(written)
 	if err != nil {
 		f.problems.add(f.here(e.Key), "write a path like /devices/plc-1", "%v", err)
 		return
 	}
-	w := &desiredContext{path: path, at: f.here(e.Key)}
+	w := &desiredContext{path: path, at: f.here(e.Key), instance: f.globals}
 	f.body(w, e.Value, fmt.Sprintf("the context %s", path))
 	f.addContext(w)
 }
@@ -169,6 +180,13 @@ func (f *File) text(n *yaml.Node, what string) text {
 
 // addContext adds a context, and reports a problem if it is a duplicate or out of scope.
 func (f *File) addContext(w *desiredContext) {
+	if !f.home.IsRoot() {
+		var err error
+		if w.path, err = f.home.Join(w.path); err != nil {
+			f.problems.add(w.at, "shorten the path", "%v", err)
+			return
+		}
+	}
 	switch first := f.byPath[w.path]; {
 	case first != nil:
 		where := fmt.Sprint(first.at.Mark)

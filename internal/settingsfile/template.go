@@ -1,6 +1,7 @@
 package settingsfile
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -174,6 +175,7 @@ func (f *File) group(n *yaml.Node, templates map[string]*template, open Open) {
 			values = f.list(with)
 		}
 		if values != nil {
+			f.addGlobals(values)
 			f.instantiate(t, path, used, values)
 		}
 	}
@@ -263,10 +265,10 @@ func (f *File) expand(text string, at place, i *instance) (string, place, bool) 
 		value, given := i.values[name]
 		if !given {
 			known = false
-			f.problems.add(i.at, "give it, or leave it empty", "there is no value for ${%s}", name)
+			f.problems.add(cmp.Or(i.at, at), "give it, or leave it empty", "there is no value for ${%s}", name)
 		}
 		if found == text {
-			at = value.at
+			at = cmp.Or(value.at, at)
 		}
 		return value.textBetween(text[:start], text[end:])
 	})

@@ -68,7 +68,7 @@ func (r valueParser) scalar(n *yaml.Node, t model.Type, what string) (model.Valu
 
 // instanceSuffix names the instance, for a problem whose position is in the template.
 func (r valueParser) instanceSuffix(at place) string {
-	if r.instance == nil || at.file != r.Name {
+	if r.instance == nil || r.instance == r.globals || at.file != r.Name {
 		return ""
 	}
 	return fmt.Sprintf(", in the instance of %s:%d", r.instance.at.file, r.instance.at.Line)

@@ -179,6 +179,9 @@ func (b *Bootstrap) check(cmd *cobra.Command) (err error) {
 			return err
 		}
 	}
+	if err := b.DecideGrants(cmd, b.token); err != nil {
+		return err
+	}
 	b.link.nodeExists = b.file.Data != "" && setup.HoldsNode(b.file.Data)
 	return cmp.Or(b.node.check(cmd), b.link.check(cmd, b.token, cmp.Or(b.file.Listeners.Links, b.node.links)), b.Cluster.check(cmd))
 }

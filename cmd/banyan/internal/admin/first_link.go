@@ -30,6 +30,7 @@ func (l *firstLink) add(cmd *cobra.Command) {
 	flags.BoolVar(&l.secrets, "secrets", false, cli.SecretsUsage)
 	flags.BoolVar(&l.support, "accept-support", false, cli.SupportUsage)
 	l.tunnels.Add(cmd)
+	cli.AddGrantFlag(cmd)
 	flags.StringVar(&l.mount, "mount", "", "as consumer: path at which to mount the peer's tree")
 	cli.CompleteWords(cmd, "right", cli.RightNames...)
 }

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"strings"
 	"time"
 
@@ -33,26 +34,31 @@ reconnects automatically. The token is printed on standard output.`,
 				return err
 			}
 			defer stop()
-			given := cli.Named{Texts: cli.Texts("addresses", strings.Join(addresses, ","))}
-			answer, err := client.Call(ctx, model.Address{Path: path, Name: "recover"}, given)
-			if err != nil {
-				return err
-			}
-			if c.JSON {
-				return c.PrintJSON(struct {
-					Token     string `json:"token"`
-					Expires   string `json:"expires"`
-					Made      string `json:"made"`
-					Revision  string `json:"revision"`
-					Recipient string `json:"recipient"`
-				}{cli.Result(answer, "token"), cli.Result(answer, "expires"), cli.Result(answer, "made"), cli.Result(answer, "revision"), cli.Result(answer, "recipient")})
-			}
-			ends := cli.Result(answer, "expires")
-			c.Note("This token hands out the backup of %s, made %s, once, until %s (%s), to who has the key of %s. On the new machine:\n  banyan restore - --dir DIR",
-				cli.Clean(args[0]), cli.Clean(cli.WholeSeconds(cli.Result(answer, "made"))), cli.Clean(ends), cli.Clean(cli.Span(time.Second-cli.AgeOf(ends))), cli.Clean(cli.Result(answer, "recipient")))
-			return c.Printf("%s\n", cli.Clean(cli.Result(answer, "token")))
+			return printRecoveryToken(ctx, c, client, path, addresses)
 		},
 	}
 	cmd.Flags().StringSliceVar(&addresses, "address", nil, "HOST:PORT at which the new machine reaches this node (default the listen address)")
 	return cmd
+}
+
+// printRecoveryToken calls recover on a link or a tenant's probe.
+func printRecoveryToken(ctx context.Context, c *cli.Invocation, client *cli.Client, path model.Path, addresses []string) error {
+	given := cli.Named{Texts: cli.Texts("addresses", strings.Join(addresses, ","))}
+	answer, err := client.Call(ctx, model.Address{Path: path, Name: "recover"}, given)
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return c.PrintJSON(struct {
+			Token     string `json:"token"`
+			Expires   string `json:"expires"`
+			Made      string `json:"made"`
+			Revision  string `json:"revision"`
+			Recipient string `json:"recipient"`
+		}{cli.Result(answer, "token"), cli.Result(answer, "expires"), cli.Result(answer, "made"), cli.Result(answer, "revision"), cli.Result(answer, "recipient")})
+	}
+	ends := cli.Result(answer, "expires")
+	c.Note("This token hands out the backup of %s, made %s, once, until %s (%s), to who has the key of %s. On the new machine:\n  banyan restore - --dir DIR",
+		cli.Clean(path.Base()), cli.Clean(cli.WholeSeconds(cli.Result(answer, "made"))), cli.Clean(ends), cli.Clean(cli.Span(time.Second-cli.AgeOf(ends))), cli.Clean(cli.Result(answer, "recipient")))
+	return c.Printf("%s\n", cli.Clean(cli.Result(answer, "token")))
 }

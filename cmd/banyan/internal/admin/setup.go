@@ -75,6 +75,9 @@ func (s *setupRun) runSetup(cmd *cobra.Command, args []string) (err error) {
 	if token = strings.TrimSpace(token); token == "" && len(args) > 0 {
 		return cli.Usagef(cmd, "the token is empty")
 	}
+	if err := s.DecideGrants(cmd, token); err != nil {
+		return err
+	}
 	links := s.node.links
 	if file, err := server.LoadFile(filepath.Join(s.service.Dir, configName)); err == nil {
 		links = file.Listeners.Links

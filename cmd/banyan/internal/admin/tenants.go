@@ -84,14 +84,19 @@ func newTenantAdd(c *cli.Invocation) *cobra.Command {
 	var allow []string
 	var devices, events, storage int64
 	var reserve bool
+	var template tenantTemplate
 	cmd := &cobra.Command{
 		Use:   "add NAME",
 		Short: "Add a tenant and print its administrator's password",
 		Long: `Add a tenant with folders for devices, alerts, channels, routes and dashboards, and the user
 NAME.admin, whose password is printed once, on standard output. If nodes are mounted at
-/workers/*, the tenant is placed on the least loaded one.`,
+/workers/*, the tenant is placed on the least loaded one.
+
+With --from, a template gives its settings, users, contexts and probes, and a line is printed
+for each password and each probe's token. After a failure, repeat the command to complete it.`,
 		Example: `  banyan tenants add acme --label 'Acme Ltd' --allow 10.1.0.0/16,public:443
-  banyan tenants add globex --worker w2 --max-devices 1000 --max-storage 2048`,
+  banyan tenants add globex --worker w2 --max-devices 1000 --max-storage 2048
+  banyan tenants add acme --from customer.yaml --var company='Acme Ltd'`,
 		Args: cobra.ExactArgs(1),
 	}
 	flags := cmd.Flags()
@@ -104,6 +109,9 @@ NAME.admin, whose password is printed once, on standard output. If nodes are mou
 	flags.Int64Var(&events, "max-events", 6000, "quota of events a minute")
 	flags.Int64Var(&storage, "max-storage", 100, "quota of history, in MiB")
 	onTenant(c, cmd, func(ctx context.Context, client *cli.Client, tenant model.Path, args []string) error {
+		if template.file != "" {
+			return template.add(ctx, c, cmd, client, args[0])
+		}
 		if storage < 1 || storage > 1<<40 {
 			return cli.Usagef(cmd, "--max-storage is a number of MiB, at least 1")
 		}
@@ -137,6 +145,7 @@ NAME.admin, whose password is printed once, on standard output. If nodes are mou
 		}
 		return c.PrintPassword(cli.Result(answer, "user"), cli.Result(answer, "password"), nil)
 	})
+	template.addFlags(c, cmd)
 	cmd.ValidArgsFunction = cobra.NoFileCompletions
 	return cmd
 }

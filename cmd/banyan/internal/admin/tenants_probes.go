@@ -2,12 +2,12 @@ package admin
 
 import (
 	"context"
+	"maps"
 	"strings"
 	"time"
 
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/model"
-	"banyan/proto/apiv1"
 
 	"github.com/spf13/cobra"
 )
@@ -56,7 +56,8 @@ func newTenantProbes(c *cli.Invocation) *cobra.Command {
 			return err
 		}
 		err = cli.Listing{Path: folder, Kinds: []string{kindTenantProbe}, Head: "PROBE", Columns: []cli.Column{
-			{Head: "STATE", Name: "state"}, {Head: "SINCE", Name: "since", Text: cli.Since}, {Head: "SITE", Name: "site"}, {Head: "DETAIL", Name: "detail"},
+			{Head: "STATE", Name: "state"}, {Head: "SINCE", Name: "since", Text: cli.Since}, {Head: "SITE", Name: "site"},
+			{Head: "APPROVAL", Name: "approval"}, {Head: "BACKUP", Name: "kept_backup"}, {Head: "DETAIL", Name: "detail"},
 		}}.Show(ctx, c, client)
 		if model.KindOf(err) == model.KindNotFound { // the folder comes with the first probe
 			c.Note("There are no probes: `banyan tenants probes invite %s NAME` invites one.", args[0])
@@ -64,7 +65,7 @@ func newTenantProbes(c *cli.Invocation) *cobra.Command {
 		}
 		return err
 	})
-	cmd.AddCommand(newProbeInvite(c), newProbeRemove(c))
+	cmd.AddCommand(newProbeInvite(c), newProbeInvitations(c), newProbeRevoke(c), newProbeApprove(c), newProbeRecover(c), newProbeRemove(c))
 	return cmd
 }
 
@@ -77,31 +78,45 @@ func newProbeInvite(c *cli.Invocation) *cobra.Command {
 		Short: "Invite a probe into a tenant",
 		Long: `Print a one-time token that a node at the tenant's site redeems with "banyan join". That node
 connects to the one that runs the tenant, and is mounted at sites/NAME in the tenant's home.
-A new token replaces an unused one. For a probe that has joined, it renews the certificates.`,
-		Example: "  banyan tenants probes invite acme plant --label 'Water plant' | ssh plant banyan join - --right configure --secrets",
+A new token replaces an unused one. For a probe that has joined, it renews the certificates.
+
+With --uses, NAME is that of a reusable invitation. Each probe that joins with it is named
+after its node, and waits for "banyan tenants probes approve".`,
+		Example: "  banyan tenants probes invite acme plant --label 'Water plant' | ssh plant banyan join - --right configure --secrets\n" +
+			"  banyan tenants probes invite acme shops --uses 10 --expires 720h --ask-right configure --ask-secrets",
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&label, "label", "", "display name of a new probe (any Unicode text)")
 	flags.DurationVar(&expires, "expires", 15*time.Minute, "lifetime of the invitation")
 	flags.StringSliceVar(&addresses, "address", nil, "HOST:PORT at which the probe reaches the node that runs the tenant (default that node's own addresses)")
+	flags.Int("uses", 0, "make the invitation reusable, by up to `N` probes")
+	flags.Bool("auto-approve", false, "with --uses: let probes connect at once; they get no secrets until they are approved")
+	cli.AddAskFlags(cmd)
 	return onProbe(c, cmd, func(ctx context.Context, client *cli.Client, probe model.Path) error {
 		if expires <= 0 {
 			return cli.Usagef(cmd, "--expires is a positive duration, such as 15m")
 		}
-		_, err := client.Describe(ctx, probe)
-		if model.KindOf(err) == model.KindNotFound {
-			_, err = cli.Ask(ctx, client, "create", model.Address{Path: probe}, client.Trees.Create, &apiv1.CreateRequest{Path: probe.String(), Kind: kindTenantProbe, Label: label})
-		}
-		if err != nil {
-			return err
+		given := cli.Named{Texts: cli.Texts("expires", expires.String(), "addresses", strings.Join(addresses, ","))}
+		maps.Copy(given.Texts, cli.Asked(cmd))
+		switch {
+		case flags.Changed("uses"):
+			return inviteMany(ctx, c, cmd, client, probe, given.Texts)
+		case flags.Changed("auto-approve"):
+			return cli.Usagef(cmd, "--auto-approve needs --uses N")
 		}
 
-		given := cli.Named{Texts: cli.Texts("expires", expires.String(), "addresses", strings.Join(addresses, ","))}
+		if err := createMissing(ctx, client, probe, kindTenantProbe, label); err != nil {
+			return err
+		}
 		answer, err := client.Call(ctx, model.Address{Path: probe, Name: "invite"}, given)
 		if err != nil {
 			return err
 		}
-		return c.PrintInvitation(answer, "This token joins a node as probe "+cli.Clean(probe.Base()), "On that node, run:\n  banyan join - --right configure --secrets")
+		grants := "--right configure --secrets"
+		if flags.Changed("ask-right") {
+			grants = "--grant-requested"
+		}
+		return c.PrintInvitation(answer, "This token joins a node as probe "+cli.Clean(probe.Base()), "On that node, run:\n  banyan join - "+grants)
 	})
 }
 
@@ -109,12 +124,27 @@ func newProbeRemove(c *cli.Invocation) *cobra.Command {
 	return onProbe(c, &cobra.Command{
 		Use:     "remove TENANT NAME",
 		Short:   "Remove a probe from a tenant",
-		Long:    "Remove a probe's link and its mounted tree, or withdraw its invitation. The probe itself keeps its devices and history.",
+		Long:    "Remove a probe's link, its mounted tree and its stored backups, or withdraw its invitation. The probe itself keeps its devices and history.",
 		Example: "  banyan tenants probes remove acme plant",
 	}, func(ctx context.Context, client *cli.Client, probe model.Path) error {
 		if _, err := client.Call(ctx, model.Address{Path: probe, Name: "delete"}, cli.Named{}); err != nil {
 			return err
 		}
 		return c.PrintDone("removed "+probe.String(), cli.DoneJSON{Mirrored: true})
+	})
+}
+
+func newProbeRecover(c *cli.Invocation) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "recover TENANT NAME",
+		Short: "Replace a dead probe from its stored backup",
+		Long: `Print a one-time token with which "banyan restore" on a new machine downloads the probe's
+backup. It needs the probe's recovery key. The new machine gets the probe's identity, settings,
+secrets and grants, and its link reconnects.`,
+		Example: "  banyan tenants probes recover acme plant | ssh spare banyan restore - --dir /var/lib/banyan --key-file plant.key",
+	}
+	addresses := cmd.Flags().StringSlice("address", nil, "HOST:PORT at which the new machine reaches the node that runs the tenant (default that node's own addresses)")
+	return onProbe(c, cmd, func(ctx context.Context, client *cli.Client, probe model.Path) error {
+		return printRecoveryToken(ctx, c, client, probe, *addresses)
 	})
 }

@@ -2,6 +2,7 @@ package federation
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"strings"
 	"time"
@@ -65,6 +66,9 @@ dials the other's addresses. Exports, mounts and data are kept.`,
 			if continues && !isOwnMount {
 				return cli.Usagef(cmd, "--continues needs --as consumer, for one site that this node mounts itself")
 			}
+			if len(cli.Asked(cmd)) > 0 && (again != "" || cmd.Flags().Changed("below")) {
+				return cli.Usagef(cmd, "an invitation with --again or --below cannot ask for grants")
+			}
 			if many.wanted(cmd, mount) {
 				return many.invite(c, cmd, args, cli.Texts("mount", mount, "addresses", strings.Join(addresses, ","), "expires", expires.String()))
 			}
@@ -82,6 +86,7 @@ dials the other's addresses. Exports, mounts and data are kept.`,
 			}
 			given := cli.Named{Texts: cli.Texts("name", args[0], "role", as, "mount", mount, "paths", strings.Join(exports, ","), "right", right,
 				"dials", dials, "addresses", strings.Join(addresses, ","))}
+			maps.Copy(given.Texts, cli.Asked(cmd))
 			if cmd.Flags().Changed("expires") {
 				given.Texts["expires"] = expires.String()
 			}
@@ -129,6 +134,7 @@ dials the other's addresses. Exports, mounts and data are kept.`,
 	flags.StringSliceVar(&addresses, "address", nil, "HOST:PORT or https://HOST at which the peer reaches this node (default the announced addresses and the listen address, or this host's names and addresses if it listens on all interfaces)")
 	proxy.Add(cmd)
 	many.add(cmd)
+	cli.AddAskFlags(cmd)
 	cli.CompleteWords(cmd, "as", "consumer", "provider")
 	_ = cmd.RegisterFlagCompletionFunc("again", c.CompleteChild(cli.LinksPath))
 	_ = cmd.RegisterFlagCompletionFunc("below", c.CompletePath)
@@ -205,6 +211,9 @@ standard input, which keeps it out of the process list. If this node is the prov
 --export and --right set what the peer may see and do, and --secrets lets it give devices
 their credentials. If it is the consumer, --mount sets where the peer's tree is mounted.
 
+If the invitation asks for grants, they are shown, and you give each on the terminal, or all
+with --grant-requested, or those that you choose with the other flags.
+
 The command waits a few seconds for the link to come up, and says why if it does not.`,
 		Example: `  banyan join - < token.txt
   banyan join TOKEN --export '/devices/**' --right configure --secrets
@@ -224,6 +233,9 @@ The command waits a few seconds for the link to come up, and says why if it does
 			}
 			if !cmd.Flags().Changed("timeout") {
 				c.Timeout = peering.JoinTimeout
+			}
+			if err := c.DecideGrants(cmd, token); err != nil {
+				return err
 			}
 			parsed, _ := pki.ParseToken(token) // the node says what is wrong with it
 			if parsed.JoinDials && len(addresses) > 0 {
@@ -289,6 +301,7 @@ The command waits a few seconds for the link to come up, and says why if it does
 	flags.BoolVar(&secrets, "secrets", false, cli.SecretsUsage)
 	flags.BoolVar(&support, "accept-support", false, cli.SupportUsage)
 	tunnels.Add(cmd)
+	cli.AddGrantFlag(cmd)
 	flags.Bool("related", true, relatedUsage)
 	flags.StringSliceVar(&exports, "export", nil, "as provider: patterns of the paths to export (default /**)")
 	flags.StringSliceVar(&addresses, "address", nil, "HOST:PORT or https://HOST at which the inviter reaches this node, if the inviter dials")

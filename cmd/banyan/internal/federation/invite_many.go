@@ -1,6 +1,7 @@
 package federation
 
 import (
+	"maps"
 	"strconv"
 	"strings"
 
@@ -55,6 +56,7 @@ func (m *reusableFlags) invite(c *cli.Invocation, cmd *cobra.Command, args []str
 	if err := m.check(cmd); err != nil {
 		return err
 	}
+	maps.Copy(texts, cli.Asked(cmd))
 	texts["name"] = args[0]
 	texts["uses"] = strconv.Itoa(m.uses)
 	texts["max_waiting"] = strconv.Itoa(m.maxWaiting)

@@ -46,3 +46,11 @@ export function setupCommand(token: string, name: string, label: string, terms: 
 
 /** For a probe that has joined before, and keeps its terms. */
 export const renewCommand = (token: string) => withToken(token, ['join', '-']);
+
+/** For an invitation that says what it asks for. Without a name, the node keeps its host's. */
+export const askedSetupCommand = (token: string, name?: string) =>
+  withToken(token, ['setup', '-', ...(name ? ['--name', name] : []), '--grant-requested']);
+
+/** For the machine that replaces a dead probe. */
+export const restoreCommand = (token: string) =>
+  withToken(token, ['restore', '-', '--dir', '/var/lib/banyan', '--key-file', 'recovery.key']);

@@ -5,6 +5,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/federation/backups"
 	"banyan/server/internal/federation/offsite"
 	"banyan/server/internal/timeseries/history"
@@ -66,6 +67,9 @@ func (v *survey) addHeldBackup(site *entry) {
 	link, direct := v.linkOf(site)
 	if !direct {
 		return
+	}
+	if probe, ofTenant := isolation.ProbeOfLink(v.Tree, link.Base()); ofTenant { // a tenant sees no link
+		link = probe.Context()
 	}
 	if _, visible := v.visible(link); !visible {
 		site.Backup.doubt(hidden("the site's link"))

@@ -10,6 +10,7 @@ import (
 	"banyan/server/internal/admin/changes"
 	"banyan/server/internal/admin/leavers"
 	"banyan/server/internal/admin/support"
+	"banyan/server/internal/admin/tenants"
 	"banyan/server/internal/admin/tunnels"
 	"banyan/server/internal/collection/cabling"
 	"banyan/server/internal/core/audit"
@@ -52,7 +53,7 @@ var NodeSchema = model.Schema{
 		isolation.SystemSettings, auth.SignInSettings, cabling.SystemSettings, query.SystemSettings, changes.SystemSettings, upgrades.SystemSettings),
 	Functions: slices.Concat(audit.AuditFunctions, auth.SessionFunctions, router.ExplainFunctions, backups.BackupFunctions, doctorFunctions, identityFunctions,
 		cluster.Functions, fleet.SystemFunctions, tasks.SystemFunctions, cabling.SystemFunctions, upgrades.SystemFunctions, support.SystemFunctions,
-		tunnels.SystemFunctions, leavers.SystemFunctions),
+		tunnels.SystemFunctions, leavers.SystemFunctions, tenants.SystemFunctions),
 	Variables: slices.Concat([]model.Variable{
 		variableName:       {Name: "name", Type: model.TypeString, Description: "Name of the node."},
 		variableVersion:    {Name: "version", Type: model.TypeString, Description: "Version of Banyan that the node runs."},

@@ -125,6 +125,7 @@ func (s *Service) Module() controller.Module {
 		Kinds: []controller.Declaration{
 			{Schema: tenantSchema, Kind: controller.Kind{Controller: tenantController{Service: s}, Folder: isolation.Root, Implied: isCopyOfContacts}},
 			{Schema: usersSchema, Kind: controller.Kind{Controller: usersController{Service: s}, Fixed: true, Confidential: true, Shows: map[string]bool{functionList: true, functionAudit: true, functionTunnels: true}}},
+			{Schema: invitationSchema, Kind: controller.Kind{Controller: invitationController{Service: s}, Folder: model.MustPath("/" + folderInvitations), Confidential: true}},
 			{Schema: probeSchema, Kind: controller.Kind{Controller: probeController{Service: s}, Folder: model.MustPath("/" + isolation.FolderProbes), Confidential: true}},
 			erasure.Declaration,
 		},

@@ -9,6 +9,7 @@ import (
 	"banyan/server/internal/admin/tenants/erasure"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/federation/enrolment"
 	"banyan/server/internal/federation/links"
 	"banyan/store"
 	"banyan/tree"
@@ -54,10 +55,18 @@ func probeAt(in controller.View, path model.Path) (isolation.Probe, bool) {
 	return probes[at], true
 }
 
-// Call invites or deletes a probe.
+// mayChangeLinks refuses a request over a link, unless this node is a worker.
+func (s *Service) mayChangeLinks(by access.Principal) error {
+	if by.Link != "" && !isolation.IsWorker(s.Tree, model.Root) {
+		return &model.Error{Kind: model.KindDenied, Detail: "the node " + s.Name + " is not marked as a worker", Remedy: isolation.MarkRemedy}
+	}
+	return nil
+}
+
+// Call invites, approves, recovers or deletes a probe.
 func (c probeController) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
-	if by.Link != "" && !isolation.IsWorker(c.Tree, model.Root) { // otherwise no request over a link changes links
-		return nil, &model.Error{Kind: model.KindDenied, Detail: "the node " + c.Name + " is not marked as a worker", Remedy: isolation.MarkRemedy}
+	if err := c.mayChangeLinks(by); err != nil {
+		return nil, err
 	}
 
 	c.linking.Lock()
@@ -65,10 +74,23 @@ func (c probeController) Call(ctx context.Context, at *tree.Context, function st
 	if now, there := c.Tree.Lookup(at.Path); !there || now.ID != at.ID {
 		return nil, model.Errorf(model.KindConflict, "the probe was removed")
 	}
-	if function == functionInvite {
+	probe, _ := probeAt(c.Tree, at.Path)
+	link, linked := c.Enrolment.LinkNamed(probe.Link)
+	switch {
+	case function == functionInvite:
 		return c.inviteProbe(ctx, at.Path, arguments, by)
+	case function == functionDelete:
+		if err := c.deleteProbe(ctx, at); err != nil || !linked {
+			return nil, err
+		}
+		return nil, c.Enrolment.DropBackups(&link)
+	case !linked || link.SettingNamed(links.SettingPeer).Text() == "":
+		return nil, model.Errorf(model.KindConflict, "no node has joined as this probe")
+	case function == enrolment.FunctionRecover:
+		return c.Enrolment.RecoverToken(&link, controller.ArgumentsOf(arguments))
 	}
-	return nil, c.deleteProbe(ctx, at)
+	_, err := c.Enrolment.Approve(ctx, controller.Arguments{"probes": model.String(probe.Link)}, by.Chain.String())
+	return nil, err
 }
 
 // inviteProbe creates the link of a probe, replaces an unused invitation, or renews a joined link.
@@ -83,6 +105,7 @@ func (s *Service) inviteProbe(ctx context.Context, path model.Path, arguments []
 		}
 	}
 
+	defer s.Enrolment.HoldJoins()() // a reusable invitation could take the last place of the quota
 	tenant, _ := isolation.PlaceOf(path)
 	return s.Enrolment.Invite(ctx, append(slices.Clip(arguments),
 		model.Argument{Name: "name", Value: model.String(s.Enrolment.FreeName(tenant.Base() + "." + path.Base()))},

@@ -11,6 +11,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/federation/links"
+	"banyan/server/internal/federation/offsite"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -78,7 +79,14 @@ func (s *Service) publishProbes(tenant model.Path, probes []isolation.Probe) {
 func (s *Service) valuesOfProbe(probe *tree.Context, link string) map[string]model.Value {
 	values := map[string]model.Value{variableSite: model.Ref(model.Address{Path: isolation.PointOf(probe.Path)})}
 	c, linked := s.Enrolment.LinkNamed(link)
+	for name, setting := range map[string]string{links.SettingApproval: links.SettingApproval, links.SettingJoinedFrom: links.SettingJoinedFrom, variableNode: links.SettingPeer} {
+		values[name] = model.String("")
+		if linked {
+			values[name] = model.String(c.SettingNamed(setting).Text())
+		}
+	}
 	if !linked {
+		values[offsite.VariableKeptBackup] = model.Value{}
 		values[links.VariableState] = model.String(stateUnlinked)
 		values[controller.VariableDetail] = model.String("it has no invitation")
 		values[links.VariableSince] = model.Value{}
@@ -89,8 +97,12 @@ func (s *Service) valuesOfProbe(probe *tree.Context, link string) map[string]mod
 	if s.Variable(c.Path, links.VariableState).IsNone() { // the links have not started yet
 		return values
 	}
-	for _, name := range []string{links.VariableState, controller.VariableDetail, links.VariableSince, links.VariableSkew} {
+	for _, name := range []string{links.VariableState, controller.VariableDetail, links.VariableSince, links.VariableSkew, offsite.VariableKeptBackup} {
 		values[name] = s.Variable(c.Path, name)
+	}
+	if links.ApprovalOf(&c) == links.ApprovalWaiting { // which is no outage
+		values[links.VariableState] = model.String(links.ApprovalWaiting)
+		values[controller.VariableDetail] = model.String("it joined from " + c.SettingNamed(links.SettingJoinedFrom).Text() + ", and waits for approval")
 	}
 	return values
 }

@@ -14,13 +14,14 @@ type samples = [variableCount]model.Sample
 // publisher returns the round that publishes the variables of all tenants where they have changed.
 func (s *Service) publisher() func(context.Context) {
 	published := map[model.ContextID]*samples{}
-	return func(context.Context) {
+	return func(ctx context.Context) {
 		var batch tree.Batch
 		now, before := model.TimeOf(s.Now()), published
 		published = make(map[model.ContextID]*samples, len(before))
 		probes := sync.OnceValue(func() map[model.Path][]isolation.Probe { return isolation.Probes(s.Tree) })
 		s.eachTenant(func(tenant *tree.Context, a *account) {
 			s.publishProbes(tenant.Path, probes()[tenant.Path])
+			s.publishInvitations(ctx, tenant.Path)
 			if tenant.Slots.Count != variableCount {
 				return
 			}

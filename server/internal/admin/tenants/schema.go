@@ -8,7 +8,9 @@ import (
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/federation/enrolment"
 	"banyan/server/internal/federation/links"
+	"banyan/server/internal/federation/offsite"
 )
 
 // Quotas of a tenant.
@@ -118,8 +120,16 @@ var tenantSchema = model.Schema{
 	}, fleetFunctions...),
 }
 
-// variableSite is the one variable of a probe that is not its link's.
-const variableSite = "site"
+// Variables of a probe that its link does not have.
+const (
+	variableSite = "site"
+	variableNode = "node"
+)
+
+var inviteParameters = append([]model.Field{
+	{Name: "expires", Type: model.TypeDuration, Optional: true, Description: "How long the invitation is valid, by default 15m."},
+	text("addresses", true, "Addresses at which the probe reaches the provider, as host:port or https://host, separated by commas. The default is the node's own."),
+}, enrolment.AskParameters...)
 
 var probeSchema = model.Schema{
 	Kind: isolation.KindProbe, Description: "A node at a tenant's site, which connects to the provider and is mounted in the tenant's folder sites.",
@@ -133,19 +143,25 @@ var probeSchema = model.Schema{
 		{Name: links.VariableSince, Type: model.TypeTime, Description: "When it entered this state."},
 		{Name: links.VariableSkew, Type: model.TypeDuration, Description: "How far its clock is ahead of the provider's, negative for behind."},
 		{Name: variableSite, Type: model.TypeRef, Description: "Where its tree is mounted."},
+		{Name: links.SettingApproval, Type: model.TypeString, Description: "If it joined with a reusable invitation: waiting, automatic (it gets no secrets) or approved."},
+		{Name: variableNode, Type: model.TypeString, Description: "The ID of its node, as banyan identity shows it there."},
+		{Name: links.SettingJoinedFrom, Type: model.TypeString, Description: "The address from which it joined with a reusable invitation."},
+		{Name: offsite.VariableKeptBackup, Type: model.TypeTime, Description: "The time of its newest backup that the provider stores."},
 	},
 	Functions: []model.Function{
 		{Name: functionInvite, Right: model.RightAdminister,
 			Description: "Creates a single-use invitation, which replaces an unused one. Once a node has joined, only that node can use it, to renew its certificates.",
-			Parameters: []model.Field{
-				{Name: "expires", Type: model.TypeDuration, Optional: true, Description: "How long the invitation is valid, by default 15m."},
-				text("addresses", true, "Addresses at which the probe reaches the provider, as host:port or https://host, separated by commas. The default is the node's own."),
-			},
+			Parameters:  inviteParameters,
 			Results: []model.Field{
 				{Name: "token", Type: model.TypeString, Secret: true, Description: "To be given to banyan join at the probe. It is shown only once."},
 				{Name: "expires", Type: model.TypeTime, Description: "When the token expires."},
 			}},
-		{Name: functionDelete, Right: model.RightAdminister, Description: "Removes the probe with its link and its mounted tree. Nothing is deleted on the probe itself."},
+		{Name: functionDelete, Right: model.RightAdminister, Description: "Removes the probe with its link, its mounted tree and its stored backups. Nothing is deleted on the probe itself."},
+		{Name: enrolment.FunctionApprove, Right: model.RightAdminister, Idempotent: true,
+			Description: "Approves a probe that joined with a reusable invitation: it may connect, and be sent secrets."},
+		{Name: enrolment.FunctionRecover, Right: model.RightAdminister,
+			Description: "Creates a single-use token with which a new machine downloads the probe's stored backup. It also needs the probe's recovery key.",
+			Parameters:  enrolment.RecoverFunction.Parameters, Results: enrolment.RecoverFunction.Results},
 	},
 }
 

@@ -63,7 +63,7 @@ func (s *Service) Check(ctx context.Context, p *controller.Proposal) error {
 				there, remedy = d.Has(name), "name users of the tenant, like "+d.home.Base()+".NAME"
 			}
 			if !there && !slices.Contains(known, name) {
-				return invalid.Setting(setting, remedy, "there is no user %.64q", name)
+				return invalid.Setting(setting, remedy, NoUser+"%.64q", name)
 			}
 		}
 	}
@@ -204,3 +204,6 @@ func cellsOf(table *model.Table, row []model.Value) controller.Arguments {
 	}
 	return cells
 }
+
+// NoUser begins the refusal of a rota that names an unknown user.
+const NoUser = "there is no user "

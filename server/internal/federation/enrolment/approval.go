@@ -9,6 +9,7 @@ import (
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/tags"
 	"banyan/server/internal/federation/links"
 	"banyan/store"
@@ -126,7 +127,13 @@ func (l *Enrolment) approval(ctx context.Context, c *tree.Context, siteTags stri
 
 	set.Settings = append(set.Settings, store.Setting{Name: auth.SettingEnabled}, store.Setting{Name: links.SettingPendingMount})
 	commit := store.Commit{Changes: []store.Change{set}}
+	if _, ofTenant := isolation.ProbeOfLink(l.Tree, c.Path.Base()); ofTenant { // it has its mount
+		return commit.Changes, nil
+	}
 	point, err := model.ParsePath(c.SettingNamed(links.SettingPendingMount).Text())
+	if err == nil {
+		err = l.checkFolder(point.Parent())
+	}
 	if err == nil {
 		err = l.CheckSuccessor(ctx, point)
 	}
@@ -145,9 +152,6 @@ func (l *Enrolment) approval(ctx context.Context, c *tree.Context, siteTags stri
 // addProbeMount adds a probe's mount to a commit. The mount accepts no nodes behind the probe,
 // because nobody has approved those.
 func (l *Enrolment) addProbeMount(commit *store.Commit, link string, point model.Path, siteTags string) error {
-	if err := l.checkFolder(point.Parent()); err != nil {
-		return err
-	}
 	if err := links.CheckMount(l.Tree, point.String(), model.Root); err != nil {
 		return err
 	}
@@ -177,7 +181,13 @@ func (l *Enrolment) Reject(ctx context.Context, args controller.Arguments, by st
 		if links.ApprovalOf(c) != links.ApprovalWaiting {
 			return nil, &model.Error{Kind: model.KindUnsupported, Detail: c.Path.Base() + " is not waiting for approval", Remedy: "remove a mounted site with `banyan retire`"}
 		}
-		return []store.Change{store.Remove{Target: store.ByID(c.ID)}}, nil
+		changes := []store.Change{store.Remove{Target: store.ByID(c.ID)}}
+		if _, ofTenant := isolation.ProbeOfLink(l.Tree, c.Path.Base()); ofTenant {
+			for _, mount := range links.MountsOf(l.Tree, c.Path.Base()) {
+				changes = append(changes, store.Remove{Target: store.ByID(mount.ID)})
+			}
+		}
+		return changes, nil
 	})
 }
 

@@ -128,6 +128,10 @@ func (l *Enrolment) endInvitation(ctx context.Context, c *tree.Context, more ...
 
 // SweepInvitations removes the unjoined links whose invitations expired over a day ago.
 func (l *Enrolment) SweepInvitations(ctx context.Context, rows []tree.Context) {
+	if err := l.sweepAbandoned(ctx); err != nil {
+		l.Log.Warn("a tenant's revoked invitation was not deleted", "error", err)
+	}
+
 	cutoff := l.Config.Cutoff(keepExpired)
 	for i := range rows {
 		c := &rows[i]

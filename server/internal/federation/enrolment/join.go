@@ -68,6 +68,9 @@ func (l *Enrolment) Invite(ctx context.Context, arguments []model.Argument, by s
 	if token.Expires, err = expiresOf(args, now); err != nil {
 		return nil, err
 	}
+	if token.Asks, err = AsksOf(args); err != nil {
+		return nil, err
+	}
 	if token, err = pki.NewToken(token, now); err != nil {
 		return nil, err
 	}

@@ -30,21 +30,25 @@ func (l *Enrolment) InviteMany(ctx context.Context, args controller.Arguments, b
 	if err != nil {
 		return nil, err
 	}
+	return l.inviteMany(ctx, &wanted, args, by)
+}
 
+func (l *Enrolment) inviteMany(ctx context.Context, wanted *terms, args controller.Arguments, by string) ([]model.Argument, error) {
 	defer l.HoldJoins()()
 	all, err := l.reusables(ctx)
 	if err != nil {
 		return nil, err
 	}
 	r, exists := all[wanted.Name]
+	exists = exists && !l.isAbandoned(&r)
 	switch {
 	case !exists:
-		if r, err = l.createReusable(ctx, &wanted, args, by); err != nil {
+		if r, err = l.createReusable(ctx, wanted, args, by); err != nil {
 			return nil, err
 		}
 	case r.Revoked: // a playbook that runs again must not undo that
 		return nil, &model.Error{Kind: model.KindExists, Detail: "the invitation " + r.Name + " was revoked", Remedy: "give another name"}
-	case r.terms != wanted:
+	case r.terms != *wanted:
 		return nil, &model.Error{Kind: model.KindExists, Detail: "an invitation called " + r.Name + " exists with other terms", Remedy: "give another name"}
 	}
 
@@ -96,6 +100,9 @@ func termsOf(args controller.Arguments) (terms, error) {
 		return t, err
 	}
 	t.Tags = tags
+	if t.Asks, err = AsksOf(args); err != nil {
+		return t, err
+	}
 	t.Folder, err = model.ParsePath(folder)
 	return t, err
 }
@@ -104,20 +111,17 @@ func (l *Enrolment) createReusable(ctx context.Context, wanted *terms, args cont
 	if _, exists := l.LinkNamed(wanted.Name); exists {
 		return reusable{}, &model.Error{Kind: model.KindExists, Detail: "a link called " + wanted.Name + " exists already", Remedy: "give another name"}
 	}
-	if err := l.checkFolder(wanted.Folder); err != nil {
-		return reusable{}, err
-	}
 	addresses, err := l.ownAddresses(args)
 	if err != nil {
 		return reusable{}, err
 	}
-	forgotten, err := l.evictReusable(ctx)
+	forgotten, err := l.admitReusable(ctx, wanted)
 	if err != nil {
 		return reusable{}, err
 	}
 
 	now := l.Config.Reached()
-	token, err := pki.NewReusableToken(l.Self.Node, addresses, now, wanted.Lifetime)
+	token, err := pki.NewReusableToken(l.Self.Node, addresses, wanted.Asks, now, wanted.Lifetime)
 	if err != nil {
 		return reusable{}, err
 	}
@@ -128,10 +132,20 @@ func (l *Enrolment) createReusable(ctx context.Context, wanted *terms, args cont
 	return r, l.saveReusable(ctx, &r, forgotten...)
 }
 
-// evictReusable returns the change that deletes an ended invitation, if the node is at its limit.
-func (l *Enrolment) evictReusable(ctx context.Context) ([]store.Change, error) {
+// admitReusable checks the folder and the limits for a new invitation. If the node is at its limit, it returns
+// the change that deletes an ended one.
+func (l *Enrolment) admitReusable(ctx context.Context, wanted *terms) ([]store.Change, error) {
 	all, err := l.reusables(ctx)
-	if err != nil || len(all) < maxReusable {
+	if err != nil {
+		return nil, err
+	}
+	if wanted.ContextID != "" {
+		return nil, l.checkTenantsLimit(all, wanted.Folder)
+	}
+
+	all = maps.Clone(all)
+	maps.DeleteFunc(all, func(_ string, r reusable) bool { return r.ContextID != "" })
+	if err := l.checkFolder(wanted.Folder); err != nil || len(all) < maxReusable {
 		return nil, err
 	}
 	for _, r := range slices.SortedFunc(maps.Values(all), func(a, b reusable) int { return a.Until.Compare(b.Until) }) {

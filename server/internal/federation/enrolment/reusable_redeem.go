@@ -11,6 +11,7 @@ import (
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/federation/links"
 	"banyan/store"
 	"banyan/tree"
@@ -50,6 +51,7 @@ func (l *Enrolment) admitProbe(ctx context.Context, candidate pki.Peer, request 
 		return "", err
 	}
 	r := all[invitation]
+	r.Revoked = r.Revoked || l.isAbandoned(&r)
 	isCandidate := func(c tree.Context) bool { return c.SettingNamed(links.SettingPeer).Text() == candidate.Node.String() }
 	rows := controller.DirectlyBelow(l.Tree, controller.LinksPath)
 	at := slices.IndexFunc(rows, isCandidate)
@@ -69,24 +71,29 @@ func (l *Enrolment) admitProbe(ctx context.Context, candidate pki.Peer, request 
 	if err := l.checkOpen(&r); err != nil {
 		return "", err
 	}
+	if r.ContextID == "" && l.autoApproves(&r) {
+		if err := l.checkFolder(r.Folder); err != nil {
+			return "", err
+		}
+	}
 	point, err := l.freePoint(ctx, r.Folder, request.GetName())
 	if err != nil {
 		return "", err
 	}
-	changes, err := l.probeChanges(&r, candidate, point)
+	link, changes, err := l.probeChanges(&r, candidate, point)
 	if err != nil {
 		return "", err
 	}
 
 	row := joinRow(candidate, request, audit.OutcomeDone)
-	row.Path = controller.LinksPath.String() + "/" + point.Base()
+	row.Path = controller.LinksPath.String() + "/" + link
 	row.What = audit.Text(row.What + ", with the invitation " + r.Name)
 	r.Used++
 	if err := l.saveReusable(ctx, &r, append(changes, row)...); err != nil {
 		return "", err
 	}
-	l.Log.Info("a probe joined", "invitation", r.Name, "link", point.Base(), "node", candidate.Node.Short(), "address", candidate.Address)
-	return point.Base(), nil
+	l.Log.Info("a probe joined", "invitation", r.Name, "link", link, "node", candidate.Node.Short(), "address", candidate.Address)
+	return link, nil
 }
 
 // checkRepeat refuses a node that already has a link, unless it is retrying the request that
@@ -124,9 +131,12 @@ func (l *Enrolment) checkOpen(r *reusable) error {
 	return l.checkClusterVersion()
 }
 
-// probeChanges creates a probe's link, and its mount unless it has to wait.
-func (l *Enrolment) probeChanges(r *reusable, candidate pki.Peer, point model.Path) ([]store.Change, error) {
+// probeChanges creates a probe's link, whose name it returns, and its mount unless it has to wait.
+func (l *Enrolment) probeChanges(r *reusable, candidate pki.Peer, point model.Path) (string, []store.Change, error) {
 	name := point.Base()
+	if tenant, inside := isolation.Above(l.Tree, point); inside {
+		name = l.FreeName(tenant.Path.Base() + "." + name)
+	}
 	path, _ := controller.LinksPath.Child(name) // it is a valid segment
 	settings := []store.Setting{
 		{Name: links.SettingRole, Value: model.String(links.RoleConsumer)}, {Name: links.SettingDials, Value: model.Bool(false)},
@@ -135,15 +145,22 @@ func (l *Enrolment) probeChanges(r *reusable, candidate pki.Peer, point model.Pa
 		{Name: links.SettingJoinedFrom, Value: model.String(candidate.Address)},
 		{Name: links.SettingJoinedAt, Value: model.Instant(model.TimeOf(l.Config.Now()))},
 	}
-
 	if l.autoApproves(r) {
-		commit := l.linkCommit(path, append(settings, store.Setting{Name: links.SettingApproval, Value: model.String(links.ApprovalAutomatic)}))
-		err := l.addProbeMount(&commit, name, point, r.Tags)
-		return commit.Changes, err
+		settings = append(settings, store.Setting{Name: links.SettingApproval, Value: model.String(links.ApprovalAutomatic)})
+	} else {
+		settings = append(settings,
+			store.Setting{Name: links.SettingApproval, Value: model.String(links.ApprovalWaiting)},
+			store.Setting{Name: auth.SettingEnabled, Value: model.Bool(false)}, // older releases understand this too
+		)
 	}
-	return l.linkCommit(path, append(settings,
-		store.Setting{Name: links.SettingApproval, Value: model.String(links.ApprovalWaiting)},
-		store.Setting{Name: links.SettingPendingMount, Value: model.String(point.String())},
-		store.Setting{Name: auth.SettingEnabled, Value: model.Bool(false)}, // older releases understand this too
-	)).Changes, nil
+
+	switch {
+	case l.InTenant(point):
+		settings = append(settings, keepProbeBackups)
+	case !l.autoApproves(r):
+		return name, l.linkCommit(path, append(settings, store.Setting{Name: links.SettingPendingMount, Value: model.String(point.String())})).Changes, nil
+	}
+	commit := l.linkCommit(path, settings)
+	err := l.addProbeMount(&commit, name, point, r.Tags)
+	return name, commit.Changes, err
 }

@@ -29,6 +29,11 @@ type terms struct {
 	AutoApprove bool          `json:"auto_approve"`
 	Tags        string        `json:"tags"`
 	Addresses   string        `json:"addresses"`
+	Asks        pki.Asks      `json:"asks,omitzero"`
+
+	// A tenant's invitation has the context that stands for it.
+	ContextPath string `json:"context_path,omitempty"`
+	ContextID   string `json:"context_id,omitempty"`
 }
 
 // reusable is an invitation for many probes. Its count changes in the commit that creates a probe's
@@ -93,11 +98,15 @@ func (l *Enrolment) saveReusable(ctx context.Context, r *reusable, changes ...st
 	if err != nil {
 		return err
 	}
+	return l.commitReusables(ctx, append(changes, store.PutRecord{Space: spaceReusable, Key: r.Name, Value: value}))
+}
 
+// commitReusables commits changes of invitations, and drops the cache. The caller has called HoldJoins.
+func (l *Enrolment) commitReusables(ctx context.Context, changes []store.Change) error {
 	// If a probe hung up now, the next one could read the count before this commit has changed it.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commitTimeout)
 	defer cancel()
-	_, err = l.Commits.Do(ctx, store.Commit{Changes: append(changes, store.PutRecord{Space: spaceReusable, Key: r.Name, Value: value})})
+	_, err := l.Commits.Do(ctx, store.Commit{Changes: changes})
 
 	l.cached.mu.Lock()
 	defer l.cached.mu.Unlock()

@@ -22,7 +22,7 @@ func (l *Enrolment) checkFolder(folder model.Path) error {
 	if isolation.Root.Contains(folder) || isolation.Workers.Contains(folder) {
 		return &model.Error{
 			Kind: model.KindInvalid, Detail: "a reusable invitation cannot mount below /tenants or /workers",
-			Remedy: "invite those one by one, a tenant's probe with banyan tenants probes invite TENANT NAME",
+			Remedy: "invite workers one by one, and a tenant's probes with banyan tenants probes invite TENANT NAME --uses N",
 		}
 	}
 	example, err := folder.Child("_name_") // which no probe can have
@@ -37,6 +37,9 @@ func (l *Enrolment) checkFolder(folder model.Path) error {
 func (l *Enrolment) freePoint(ctx context.Context, folder model.Path, claimed string) (model.Path, error) {
 	if !validName.MatchString(claimed) {
 		return model.Root, &model.Error{Kind: model.KindInvalid, Detail: "the name of a probe has " + nameRule, Remedy: "change name in its node.yaml"}
+	}
+	if l.InTenant(folder) {
+		return l.freePointInTenant(ctx, folder, claimed)
 	}
 	taken, err := l.takenNames(ctx, folder)
 	if err != nil {

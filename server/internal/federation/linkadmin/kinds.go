@@ -43,6 +43,7 @@ var LinksSchema = model.Schema{
 				{Name: "expires", Type: model.TypeDuration, Optional: true, Description: "How long the invitation is valid, by default 15m."},
 				{Name: "addresses", Type: model.TypeString, Optional: true, Description: "Addresses at which the other node can reach this one, as host:port or https://host, separated by commas. The default is the listen address or, if that is a wildcard, the machine's names and addresses."},
 				links.ProxyParameters[0], links.ProxyParameters[1], links.ProxyParameters[2],
+				enrolment.AskParameters[0], enrolment.AskParameters[1], enrolment.AskParameters[2], enrolment.AskParameters[3],
 			},
 			Results: []model.Field{
 				{Name: "token", Type: model.TypeString, Secret: true, Description: "To be pasted at the other node. It is shown once."},

@@ -18,7 +18,7 @@ const (
 	SettingKeepBackups = "keep_backups"
 	SettingBackupUp    = "backup_up"
 
-	variableKeptBackup   = "kept_backup"
+	VariableKeptBackup   = "kept_backup"
 	variableKeptSize     = "kept_backup_size"
 	variableKeptRevision = "kept_backup_revision"
 	VariableSentBackup   = "sent_backup"
@@ -41,7 +41,7 @@ var KeepSettings = []model.Setting{
 
 // KeepVariables are the backup variables of a link.
 var KeepVariables = []model.Variable{
-	{Name: variableKeptBackup, Type: model.TypeTime, Description: "On a consumer: time of the other node's newest backup that is stored here."},
+	{Name: VariableKeptBackup, Type: model.TypeTime, Description: "On a consumer: time of the other node's newest backup that is stored here."},
 	{Name: variableKeptSize, Type: model.TypeInt64, Unit: "B", Description: "Its size."},
 	{Name: variableKeptRevision, Type: model.TypeString, Description: "Last revision in the newest stored backup."},
 	{Name: VariableSentBackup, Type: model.TypeTime, Description: "On a provider: time of this node's newest backup that the other node stores."},
@@ -150,7 +150,7 @@ func (s *KeptShelf) Values(c *tree.Context) map[string]model.Value {
 		return nil
 	}
 	return map[string]model.Value{
-		variableKeptBackup: model.Instant(newest.Made), variableKeptSize: model.Int64(newest.Size), variableKeptRevision: model.String(newest.Revision.String()),
+		VariableKeptBackup: model.Instant(newest.Made), variableKeptSize: model.Int64(newest.Size), variableKeptRevision: model.String(newest.Revision.String()),
 	}
 }
 

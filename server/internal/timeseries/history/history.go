@@ -157,7 +157,7 @@ func (h *History) Module() controller.Module {
 			{Name: "history", Run: h.runArchive}, {Name: "history-jobs", Run: h.runJobs}, {Name: "history-recent", Run: h.recent.Run},
 			{Name: "history-status", Run: h.runStatus}, {Name: "history-forecast", Run: h.runForecasts}, {Name: "history-removed", Run: h.runFormer},
 			{Name: "history-forgotten", Run: h.runForgotten}, {Name: "history-remarks", Run: h.runRemarks},
-			{Name: "history-origin", Run: h.runOrigin}, {Name: "history-moves", Run: h.runMoves},
+			{Name: "history-origin", Run: h.runOrigin}, {Name: "history-moves", Run: h.runMoves}, {Name: "history-tenants", Run: h.runTenantOwners},
 		},
 		Metrics: append(h.metrics(), h.storageMetrics()...),
 		Checks:  h.checks,

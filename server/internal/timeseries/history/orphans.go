@@ -5,12 +5,12 @@ import (
 	"context"
 	"slices"
 	"sort"
-	"strings"
 	"sync/atomic"
 	"time"
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/federation/links"
 	"banyan/server/internal/federation/withdrawal"
 	"banyan/server/internal/timeseries/history/archive"
@@ -45,6 +45,9 @@ type orphanCache struct {
 // noteOrphaned invalidates the list of orphans if a whole subtree of another node has gone. It ignores
 // parts of devices, which come and go too often.
 func (h *History) noteOrphaned(gone *tree.Tombstone) {
+	if gone.Path.Parent().Base() == isolation.Root.Base() { // the next tenant of that name must not see them
+		h.orphans.stale.Store(true)
+	}
 	if gone.ID.Node == h.cfg.ID {
 		return
 	}
@@ -100,13 +103,18 @@ func (h *History) findOrphans(ctx context.Context, old *orphanList) (*orphanList
 		return nil, err
 	}
 
+	owners, err := h.tenantOwners(ctx)
+	if err != nil {
+		return nil, err
+	}
+
 	rules := *h.copies.Load()
 	mounts := h.cfg.Links().AllMounts()
 	var unlinked []archive.Key
 	byMount := map[*links.Mount][]archive.Key{}
 	for _, key := range keys {
 		copied := rules.match(key.Address) != nil && canBeOrphaned(key.Kind)
-		if !copied || inRemoteTenant(key.Path) || h.withheldBy(key) != 0 {
+		if !copied || h.isOfFormerTenant(key, owners) || h.withheldBy(key) != 0 {
 			continue
 		}
 		if i := slices.IndexFunc(mounts, func(m *links.Mount) bool { return m.Path.Contains(key.Path) && h.answersFor(m, key) }); i >= 0 {
@@ -135,10 +143,6 @@ func (h *History) findOrphans(ctx context.Context, old *orphanList) (*orphanList
 func (l *orphanList) has(key archive.Key) bool {
 	return slices.ContainsFunc(l.at(key.Address), func(r Removed) bool { return r.Context.ID == key.Context })
 }
-
-// inRemoteTenant reports whether a path lies in a tenant of another node. This node is not told when
-// such a tenant is deleted, and the next one of that name must not inherit anything.
-func inRemoteTenant(path model.Path) bool { return strings.LastIndex(path.String(), "/tenants/") > 0 }
 
 // confirmOrphans returns those copies of a mount whose owner is no longer below the mount, and which
 // its provider has not withdrawn.

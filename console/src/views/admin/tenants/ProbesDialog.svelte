@@ -10,8 +10,9 @@
   import SortedTable from '../../../ui/SortedTable.svelte';
   import Status from '../../../ui/Status.svelte';
   import ProbeCommand from '../../network/ProbeCommand.svelte';
-  import { renewCommand, setupCommand } from '../../network/probes';
+  import { askedSetupCommand, renewCommand, restoreCommand, setupCommand } from '../../network/probes';
   import { addDevice } from '../sections';
+  import Invitations from './Invitations.svelte';
 
   let { home, name, close }: { home: string; name: string; close: () => void } = $props();
 
@@ -26,7 +27,8 @@
   const manages = $derived(session.can(`${home}/probes`, 'administer'));
 
   let label = $state('');
-  let invitation = $state<{ probe: string; caption: string; command: string; expires: string }>();
+  let uses = $state(1);
+  let invitation = $state<{ probe: string; caption: string; command: string; expires: string; uses?: number }>();
   /** The probe whose removal waits for a second click. */
   let doomed = $state('');
 
@@ -42,8 +44,25 @@
     invitation = { probe: probe.path, caption, command, expires: String(expires) };
   }
 
+  async function inviteMany(path: string) {
+    await create(path, 'tenant-invitation', label, { values: {}, texts: {} });
+    const texts = { uses: String(uses), expires: '720h', ask_right: 'configure', ask_secrets: 'true' };
+    const { token, expires } = byName((await call(`${path}:invite`, { texts })).results);
+    const caption = 'Run this at each site, and then approve its probe here. It grants configure and secrets.';
+    invitation = { probe: path, caption, command: askedSetupCommand(String(token)), expires: String(expires), uses };
+    label = '';
+  }
+
+  async function recover(probe: { path: string; label?: string }) {
+    const { token, expires } = byName((await call(`${probe.path}:recover`)).results);
+    const caption = `Run this on the machine that replaces ${title(probe)}, with its recovery key. Then start the node.`;
+    invitation = { probe: probe.path, caption, command: restoreCommand(String(token)), expires: String(expires) };
+  }
+
   async function add() {
-    const path = `${home}/probes/${slug(label).replace(/[^a-z0-9]+/g, '-')}`;
+    const segment = slug(label).replace(/[^a-z0-9]+/g, '-');
+    if (uses > 1) return inviteMany(`${home}/invitations/${segment}`);
+    const path = `${home}/probes/${segment}`;
     const probe = { path, label };
     await create(path, 'tenant-probe', label, { values: {}, texts: {} });
     label = '';
@@ -97,9 +116,24 @@
               <td>
                 {#if manages}
                   <div class="row actions">
+                    {#if ['waiting', 'automatic'].includes(textOf(path, 'approval'))}
+                      <button
+                        type="button"
+                        class="button compact"
+                        title="Node {textOf(path, 'node')}"
+                        onclick={() => action.run(() => call(`${path}:approve`))}
+                      >
+                        Approve
+                      </button>
+                    {/if}
+                    {#if stateOf(path) !== 'up' && textOf(path, 'kept_backup')}
+                      <button type="button" class="button compact" onclick={() => action.run(() => recover(probe))}>
+                        Replace
+                      </button>
+                    {/if}
                     {#if stateOf(path) === 'up'}
                       <button type="button" class="button compact" onclick={() => addDeviceAt(path)}>Add device</button>
-                    {:else}
+                    {:else if stateOf(path) !== 'waiting'}
                       <button type="button" class="button compact" onclick={() => action.run(() => invite(probe))}>
                         New invitation
                       </button>
@@ -109,7 +143,11 @@
                       class={['button compact', { danger: doomed === path }]}
                       onclick={() => remove(path)}
                     >
-                      {doomed === path ? 'Confirm' : 'Remove'}
+                      {doomed === path
+                        ? textOf(path, 'kept_backup')
+                          ? 'Confirm, with its backups'
+                          : 'Confirm'
+                        : 'Remove'}
                     </button>
                   </div>
                 {/if}
@@ -120,11 +158,26 @@
       {/if}
     {/snippet}
   </Loaded>
+  {#if manages}<Invitations {home} {action} />{/if}
   {#if invitation}
-    <ProbeCommand caption={invitation.caption} command={invitation.command} expires={invitation.expires} />
+    <ProbeCommand
+      caption={invitation.caption}
+      command={invitation.command}
+      expires={invitation.expires}
+      uses={invitation.uses}
+    />
   {:else if manages}
     <label class="field">
       <span>New probe</span><input class="input" required placeholder="e.g. Water plant" bind:value={label} />
+    </label>
+    <label class="field">
+      <span>Number of machines that may join</span><input
+        class="input"
+        type="number"
+        min="1"
+        required
+        bind:value={uses}
+      />
     </label>
   {/if}
   {#snippet footer()}
