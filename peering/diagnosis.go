@@ -98,7 +98,7 @@ func (h *Hub) Diagnose(ctx context.Context, name string) (Diagnosis, bool) {
 		ctx, cancel := context.WithTimeout(ctx, diagnoseTimeout)
 		defer cancel()
 		work.Go(func() {
-			d.Reach = h.probe(ctx, l, l.addresses())
+			d.Reach = h.probe(ctx, l.plan(l.addresses()), l.pkiConfig())
 			if !slices.ContainsFunc(d.Reach, Reach.answers) {
 				time.AfterFunc(time.Second, cancel) // the link's own attempt has a longer timeout, but will fail too
 			}
@@ -126,9 +126,16 @@ func (l *link) activeConn() *peerConn {
 	return nil
 }
 
-// probe checks who answers at each of a link's addresses.
-func (h *Hub) probe(ctx context.Context, l *link, addresses []string) []Reach {
-	plan := l.plan(addresses)
+// Identify returns the node that a token names, if it answers at one of the token's addresses.
+func (h *Hub) Identify(ctx context.Context, token pki.Token, proxy Proxy) (pki.Peer, bool) {
+	config := h.pkiConfig(pki.ProtocolJoin)
+	config.Node = token.Node
+	found := slices.DeleteFunc(h.probe(ctx, planFor(token, proxy), config), func(r Reach) bool { return !r.answers() })
+	return append(found, Reach{})[0].Seen.Peer, len(found) > 0
+}
+
+// probe checks who answers at each address of a plan.
+func (h *Hub) probe(ctx context.Context, plan dialPlan, config pki.Config) []Reach {
 	plan.link = "" // no injected faults, and not the link's traffic
 
 	var found []Reach
@@ -144,7 +151,7 @@ func (h *Hub) probe(ctx context.Context, l *link, addresses []string) []Reach {
 	var work sync.WaitGroup
 	for i := range found {
 		if r := &found[i]; r.Conn != nil {
-			work.Go(func() { h.identifyPeer(ctx, r, plan, l.pkiConfig()) })
+			work.Go(func() { h.identifyPeer(ctx, r, plan, config) })
 		}
 	}
 	work.Wait()

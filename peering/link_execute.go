@@ -49,6 +49,9 @@ func (l *link) clientFor(export string) (linkv1.LinkServiceClient, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	state, since := l.status.State, l.status.Since
+	if len(l.feeds) == 0 && l.shared != nil { // a link without mounts can still redirect its provider
+		return l.shared.client, nil
+	}
 	for _, f := range l.feeds {
 		if f.mount.Export != export {
 			continue

@@ -51,7 +51,7 @@ func (l *link) checkAddresses(ctx context.Context, learned *linkv1.LearnedAddres
 	defer cancel()
 
 	var reached []string
-	for _, r := range l.hub.probe(ctx, l, l.knownAddresses()) {
+	for _, r := range l.hub.probe(ctx, l.plan(l.knownAddresses()), l.pkiConfig()) {
 		if r.answers() {
 			reached = append(reached, r.Address)
 		}

@@ -22,6 +22,7 @@ import (
 	"banyan/server/internal/admin/tenants"
 	"banyan/server/internal/admin/tenants/erasure"
 	"banyan/server/internal/admin/tenants/takeout"
+	"banyan/server/internal/admin/tenants/transfer"
 	"banyan/server/internal/admin/tunnels"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/alerts/lifecycle"
@@ -221,6 +222,7 @@ func (n *Node) allModules() []controller.Module {
 		n.tenants.Module(),
 		eraser.Module(),
 		takeout.Module(takeout.Config{Env: n.env(), Router: n.router, Audit: n.audit, History: n.history, Core: api.RestCore{API: n.api}, REST: n.api.TrustingREST()}),
+		n.transfers.Module(),
 		coverageService.Module(),
 		n.leavers.Module(),
 		sinks.Module(sinks.Config{Env: n.env(), Router: n.router, Logs: n.logs, Searcher: n.searcher, History: n.history}),
@@ -314,9 +316,13 @@ func (n *Node) compose(context.Context) error {
 		FellSilent:    n.devices.FellSilent,
 		FailedUpgrade: func() (model.Path, bool) { return n.upgrades.FailedSite() },
 	})
+	n.transfers = transfer.New(transfer.Config{
+		Env: env, Links: n.peers.Links, Router: n.router, Authors: n.authors, Sealer: n.sealer, Logs: n.logs, History: n.history, Alerts: n.alerts,
+		CheckLimits: n.checkLimits, AtStep: n.cfg.Reached,
+	})
 	n.tenants = tenants.New(tenants.Config{
 		Env: env, Policies: n.auth.Policies, Router: n.router, Logs: n.logs, History: n.history,
-		Enrolment: n.peers.Enrolment,
+		Enrolment: n.peers.Enrolment, Transfers: n.transfers, AtStep: n.cfg.Reached,
 	})
 	n.mute = mutenodes.New(mutenodes.Config{Env: env, Alerts: n.alerts, Mounts: n.peers.AllMounts})
 	n.status = status.New(status.Config{Name: env.Name, Tree: env.Tree, Subjects: env.Subjects, Now: env.Now, Decider: n.router.Decider, Alerts: n.alerts.Open, Mute: n.mute.Owns})

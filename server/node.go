@@ -17,6 +17,7 @@ import (
 	"banyan/server/internal/admin/support"
 	"banyan/server/internal/admin/system"
 	"banyan/server/internal/admin/tenants"
+	"banyan/server/internal/admin/tenants/transfer"
 	"banyan/server/internal/admin/tunnels"
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/checks"
@@ -114,6 +115,7 @@ type Node struct {
 	tunnels     *tunnels.Service
 	tasks       *tasks.Service
 	tenants     *tenants.Service
+	transfers   *transfer.Worker
 	topology    *cabling.Topology
 	cluster     *cluster.Cluster
 	api         *api.API
@@ -277,16 +279,34 @@ func (n *Node) Run(ctx context.Context) error {
 		err = n.finishRestore(ctx)
 	}
 	if err == nil {
+		err = n.transfers.Complete(ctx)
+	}
+	if err == nil {
 		err = new(n.env()).StartModules(ctx, n.modules)
 	}
 	if err == nil {
-		err = n.serve(ctx, baseCtx)
+		err = n.settle(baseCtx, n.serve(ctx, baseCtx))
 	} else if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 		err = nil // stopped while starting; the next start makes the remaining commits
 	}
 	base.Cancel()
 	<-base.Ended()
 	return errors.Join(err, base.Err(), n.Close())
+}
+
+// ErrReload is in the result of Run if the node has to be created and run again, as Server does.
+var ErrReload = controller.ErrReload
+
+// settle makes the changes for which the tasks have ended with ErrReload, unless some still run.
+func (n *Node) settle(ctx context.Context, ended error) error {
+	switch {
+	case !errors.Is(ended, ErrReload):
+	case n.stuck:
+		return failover.ErrStuck
+	default:
+		n.transfers.Settle(ctx)
+	}
+	return ended
 }
 
 // serve runs the tasks of all modules, until ctx or the base ends.

@@ -6,11 +6,13 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
+	"errors"
 	"io"
 	"net"
 	"net/http"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -26,13 +28,14 @@ import (
 // running is a node in this process, with real files, real TLS on loopback, and the administrator logged in.
 type running struct {
 	*Node
-	t        *testing.T
-	dir      string
-	password string
-	roots    *x509.CertPool
-	client   *http.Client
-	token    string
-	stop     func() error
+	t         *testing.T
+	dir       string
+	password  string
+	roots     *x509.CertPool
+	client    *http.Client
+	token     string
+	stop      func() error
+	reloading atomic.Bool // it has ended with ErrReload
 }
 
 // startNode makes and runs a node. It is stopped with the test.
@@ -74,9 +77,16 @@ func runNodeWith(t *testing.T, dir, password string, change func(*config.Config)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
-	go func() { ended <- n.Run(ctx) }()
-	stopped := false
 	r := &running{Node: n, t: t, dir: dir, password: password}
+	go func() {
+		err := n.Run(ctx)
+		if errors.Is(err, ErrReload) {
+			err = nil
+			r.reloading.Store(true)
+		}
+		ended <- err
+	}()
+	stopped := false
 	r.stop = func() error {
 		if stopped {
 			return nil

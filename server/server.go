@@ -60,7 +60,7 @@ func (s *Server) Run(ctx context.Context) error {
 			run = s.runMember
 		}
 		err := run(ctx)
-		if !errors.Is(err, failover.ErrRestart) && !errors.Is(err, failover.ErrDissolved) {
+		if !errors.Is(err, failover.ErrRestart) && !errors.Is(err, failover.ErrDissolved) && !errors.Is(err, ErrReload) {
 			return err
 		}
 		if ctx.Err() != nil {
@@ -174,6 +174,9 @@ func (s *Server) lead(ctx context.Context, as role) error {
 		return failover.ErrStuck
 	}
 	resume()
+	if errors.Is(err, ErrReload) { // the member is still the leader, and runs a new node
+		return nil
+	}
 	return err
 }
 

@@ -1,9 +1,12 @@
 package server
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"banyan/internal/testing/needs"
+	"banyan/server/internal/core/isolation"
 )
 
 // tenantFeature is a feature that tenants have.
@@ -45,4 +48,22 @@ func (c *cloud) plantFeatures(victim tenant) (paths []string) {
 		}
 	}
 	return paths
+}
+
+// testedElsewhere are the kinds that have tests in tenants outside the table. Add no more.
+var testedElsewhere = strings.Fields(`alert check-override maintenance route email webhook alertmanager table alert-report availability-report
+	consumption-report query-report meter-change meter-type logo dashboard site-plan status-page status-notice folder tenant-probe prometheus-targets`)
+
+func TestEveryKindOfTenantsHasAFeature(t *testing.T) {
+	t.Parallel()
+	covered := slices.Clone(testedElsewhere)
+	for _, feature := range tenantFeatures {
+		covered = append(covered, feature.kinds...)
+	}
+	kinds := startCloudNode(t, "front", nil).kinds
+	for _, kind := range kinds.Where(isolation.Admitted) {
+		if !slices.Contains(covered, kind) && !kinds.IsDevice(kind) {
+			t.Errorf("tenants can create a %s: add its main test with inTenants", kind)
+		}
+	}
 }

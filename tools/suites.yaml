@@ -153,12 +153,13 @@ suites:
   - name: fleet
     covers:
       - server/internal/admin/sites
+      - server/internal/admin/tenants
       - server/internal/federation/enrolment
       - server/internal/federation/fleet
       - server/internal/federation/upgrades
     tests:
       - .* TestHeavyFleet.*
-      - topologies TestSiteMove.*|Test.*ASiteBelowARegion
+      - topologies TestSiteMove.*|Test.*ASiteBelowARegion|TestHeavy(TenantMove|TenantReturns|OfflineProbeFollows).*
 
   - name: cluster
     covers:

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"banyan/devices"
@@ -43,6 +44,7 @@ type Simulation struct {
 	wires     *wires
 	ctx       context.Context //nolint:containedctx // the nodes' own: it ends with Close, and Restart is called by others
 	cancel    context.CancelFunc
+	stepHook  atomic.Pointer[func(node, step string)]
 
 	mu        sync.Mutex // guards nodes and passwords
 	nodes     map[string]*simulatedNode
@@ -120,12 +122,18 @@ func apiAddress(name string) string   { return name + ":8443" }
 // run starts a node.
 func (s *Simulation) run(name string) error {
 	ctx, cancel := context.WithCancel(s.ctx)
-	node, err := server.New(ctx, server.Config{
+	cfg := server.Config{
 		File:   server.File{Name: name, Data: s.dir(name), Listeners: server.Listeners{Links: linksAddress(name), API: apiAddress(name)}},
 		Logger: s.options.Logger.Named(name), Drivers: s.options.Drivers, Beat: s.options.Beat,
 		Listen: func(address string) (net.Listener, error) { return s.wires.listen(name, address) },
 		Dial:   func(ctx context.Context, address string) (net.Conn, error) { return s.wires.dial(ctx, name, address) },
-	})
+		Reached: func(step string) {
+			if hook := s.stepHook.Load(); hook != nil && *hook != nil {
+				(*hook)(name, step)
+			}
+		},
+	}
+	node, err := server.New(ctx, cfg)
 	if err != nil {
 		cancel()
 		return fmt.Errorf("%s: %w", name, err)
@@ -133,7 +141,14 @@ func (s *Simulation) run(name string) error {
 	r := &simulatedNode{node: node, cancel: cancel, done: make(chan struct{})}
 	go func() {
 		defer close(r.done)
-		r.err = node.Run(ctx)
+		for r.err = node.Run(ctx); errors.Is(r.err, server.ErrReload); r.err = node.Run(ctx) {
+			if node, r.err = server.New(context.WithoutCancel(ctx), cfg); r.err != nil {
+				return
+			}
+			s.mu.Lock()
+			r.node = node
+			s.mu.Unlock()
+		}
 	}()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -224,6 +239,9 @@ func (s *Simulation) password(node, user string) (string, bool, error) {
 	s.passwords[key] = rand.Text()
 	return s.passwords[key], true, nil
 }
+
+// AtStep sets a function that each node calls at the steps that server.Config.Reached reports.
+func (s *Simulation) AtStep(hook func(node, step string)) { s.stepHook.Store(&hook) }
 
 // Cut silently blocks all traffic between two nodes. Data in flight arrives after Heal.
 func (s *Simulation) Cut(a, b string) {

@@ -73,3 +73,25 @@ test('a tenant on a worker sees paths from its home, and sets up a rota', async 
     await net.down();
   }
 });
+
+test('the provider moves a tenant to another worker', async ({ browser }) => {
+  const second = CLOUD.replace(/^.*w1.*$/gm, (line) => `${line}\n${line.replaceAll('w1', 'w2')}`);
+  const net = await Network.up(second);
+  try {
+    await net.at('front', 'tenants', 'add', 'acme', '--label', 'Acme Water', '--worker', 'w1', '--allow', '10.1.0.0/16');
+    const page = await net.signIn(browser, 'front', 'admin');
+    await go(page, 'tenants');
+    await button(page, 'Actions for Acme Water').click();
+    await page.getByRole('menuitem', { name: 'Move to another worker' }).click();
+    await expect(page.getByText(/may be other equipment at w2/)).toBeVisible();
+    await expect(button(page, 'Move tenant')).toBeDisabled();
+
+    await page.getByLabel(/are the same equipment/).check();
+    await expect(page.getByText(`${HOME} becomes /workers/w2/tenants/acme`)).toBeVisible();
+    await inspect(page, 'tenant move');
+    await button(page, 'Move tenant').click();
+    await expect(page.getByText('Acme Water has moved to w2.')).toBeVisible({ timeout: 90_000 });
+  } finally {
+    await net.down();
+  }
+});

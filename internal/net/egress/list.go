@@ -133,6 +133,11 @@ var (
 		netip.MustParsePrefix("198.18.0.0/15"), netip.MustParsePrefix("240.0.0.0/4"),
 		netip.MustParsePrefix("2001::/23"), netip.MustParsePrefix("2002::/16"),
 	}
+	// private are the local ranges that a short prefix can contain although its first address is public.
+	private = []netip.Prefix{
+		netip.MustParsePrefix("10.0.0.0/8"), netip.MustParsePrefix("127.0.0.0/8"), netip.MustParsePrefix("169.254.0.0/16"),
+		netip.MustParsePrefix("172.16.0.0/12"), netip.MustParsePrefix("192.168.0.0/16"),
+	}
 )
 
 func isPublic(addr netip.Addr) bool {
@@ -141,4 +146,12 @@ func isPublic(addr netip.Addr) bool {
 	}
 	allocated := addr.Is4() || globalIPv6.Contains(addr)
 	return allocated && !slices.ContainsFunc(special, func(p netip.Prefix) bool { return p.Contains(addr) })
+}
+
+// HasPrivate reports whether the list allows any address that is not on the Internet, and that may
+// therefore be other equipment when it is reached from another machine.
+func (l *List) HasPrivate() bool {
+	return slices.ContainsFunc(l.entries, func(e entry) bool {
+		return e.prefix.IsValid() && (!isPublic(e.prefix.Addr()) || slices.ContainsFunc(slices.Concat(special, private), e.prefix.Overlaps))
+	})
 }

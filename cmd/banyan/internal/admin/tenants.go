@@ -44,7 +44,7 @@ channels and dashboards are. Change quotas and the allow-list with "banyan set".
 		}
 		return err
 	})
-	cmd.AddCommand(newTenantAdd(c), newTenantAdopt(c), newTenantExport(c), newTenantRemove(c), newTenantUsers(c), newTenantProbes(c), newTenantUsage(c))
+	cmd.AddCommand(newTenantAdd(c), newTenantAdopt(c), newTenantExport(c), newTenantMove(c), newTenantRemove(c), newTenantUsers(c), newTenantProbes(c), newTenantUsage(c))
 	return cmd
 }
 

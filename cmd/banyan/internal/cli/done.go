@@ -5,6 +5,7 @@ import (
 
 	"banyan/internal/command"
 	"banyan/internal/rest"
+	"banyan/proto/apiv1"
 )
 
 // PrintDone prints the outcome of a change, and the node that made it.
@@ -45,4 +46,23 @@ func (c *Invocation) PrintReferences(report []rest.MoveReference) error {
 		t.Add(r.Outcome, r.Node, OrDash(strings.Trim(r.Path+":"+r.Setting, ":")), OrDash(r.Before), OrDash(r.After), r.Detail)
 	}
 	return t.Write(c.Out)
+}
+
+// ReferencesIn returns the report of a move that is the result of a function.
+func ReferencesIn(answer *apiv1.CallResponse) (report []rest.MoveReference) {
+	table := TableOf(answer, "references")
+	for _, row := range table.Rows {
+		cells := map[string]string{}
+		for i, cell := range row.GetListValue().GetValues() {
+			cells[table.Names[i]] = cell.GetStringValue()
+		}
+		if !strings.HasPrefix(cells["path"], "/") { // the line is about a whole node
+			cells["path"] = ""
+		}
+		report = append(report, rest.MoveReference{
+			Node: cells["node"], Path: cells["path"], Setting: cells["setting"], Outcome: cells["outcome"],
+			Before: cells["before"], After: cells["after"], Detail: cells["detail"],
+		})
+	}
+	return report
 }

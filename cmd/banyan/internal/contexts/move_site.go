@@ -61,7 +61,7 @@ func (r *relinkFlags) run(ctx context.Context, c *cli.Invocation, client *cli.Cl
 		return err
 	}
 
-	done := relinkJSON{dryRun, cli.Result(answer, "token"), cli.Result(answer, "expires"), cli.Result(answer, "replaces"), referencesIn(answer)}
+	done := relinkJSON{dryRun, cli.Result(answer, "token"), cli.Result(answer, "expires"), cli.Result(answer, "replaces"), cli.ReferencesIn(answer)}
 	if c.JSON {
 		return c.PrintJSON(done)
 	}
@@ -81,24 +81,6 @@ func (r *relinkFlags) run(ctx context.Context, c *cli.Invocation, client *cli.Cl
 		return nil
 	}
 	return c.PrintInvitation(answer, "This token moves "+q.GetPath()+" to "+q.GetTo(), "At the site, run:\n  banyan join - --replaces "+cli.Clean(done.Replaces))
-}
-
-func referencesIn(answer *apiv1.CallResponse) (report []rest.MoveReference) {
-	table := cli.TableOf(answer, "references")
-	for _, row := range table.Rows {
-		cells := map[string]string{}
-		for i, cell := range row.GetListValue().GetValues() {
-			cells[table.Names[i]] = cell.GetStringValue()
-		}
-		if !strings.HasPrefix(cells["path"], "/") { // the line is about a whole node
-			cells["path"] = ""
-		}
-		report = append(report, rest.MoveReference{
-			Node: cells["node"], Path: cells["path"], Setting: cells["setting"], Outcome: cells["outcome"],
-			Before: cells["before"], After: cells["after"], Detail: cells["detail"],
-		})
-	}
-	return report
 }
 
 func newMoves(c *cli.Invocation) *cobra.Command {

@@ -51,7 +51,8 @@ func (s *Service) strays(name string) (found []tree.Context) {
 		users, _ := c.Path.Child("users") // five short segments always fit
 		own, there := s.Tree.Lookup(users)
 		isWorkersOwn := there && own.Schema.Kind == isolation.KindUsers
-		return isWorkersOwn || isolation.InHome(s.Tree, c.Path)
+		_, moving := s.moves.of(c.Path.Base())
+		return isWorkersOwn || moving || isolation.InHome(s.Tree, c.Path)
 	})
 	slices.SortFunc(found, func(a, b tree.Context) int { return a.Path.Compare(b.Path) })
 	return found

@@ -1,6 +1,7 @@
 package tenants
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -30,7 +31,7 @@ type tenantController struct {
 // Check validates a tenant's settings, and chooses the worker of a new one.
 func (t tenantController) Check(ctx context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
-		if err := checkRemove(p); err != nil {
+		if err := cmp.Or(t.checkSettled(p.Path), checkRemove(p)); err != nil {
 			return err
 		}
 		return t.markRemoval(ctx, p)
@@ -46,8 +47,8 @@ func (t tenantController) Check(ctx context.Context, p *controller.Proposal) err
 		}
 	} else if !p.After(isolation.SettingWorker).Equal(p.At.SettingNamed(isolation.SettingWorker)) {
 		return &model.Error{
-			Kind: model.KindUnsupported, Name: isolation.SettingWorker, Detail: "a tenant cannot move to another worker",
-			Remedy: "export its settings, and apply them to a new tenant",
+			Kind: model.KindUnsupported, Name: isolation.SettingWorker, Detail: "this setting changes only with a move",
+			Remedy: "use banyan tenants move " + p.Path.Base() + " --worker NAME",
 		}
 	}
 	// The node passes the settings on to the worker, so the caller must be allowed to set them there.
@@ -86,6 +87,9 @@ func (t tenantController) checkCreate(ctx context.Context, p *controller.Proposa
 	}
 	if p.By.Link != "" && !isolation.IsWorker(p.Tree, model.Root) {
 		return &model.Error{Kind: model.KindDenied, Detail: "the node " + t.Name + " is not marked as a worker", Remedy: isolation.MarkRemedy}
+	}
+	if t.Transfers.HasLeft(ctx, p.Path) {
+		return model.Errorf(model.KindConflict, "a tenant of this name has stopped here for a move, which has not ended")
 	}
 	if hasAnything(p.Tree, p.Path) || hasMountPoint(p.Tree, p.Path) { // existing contexts were not checked against a tenant's restrictions
 		return model.Errorf(model.KindExists, "there is already something at or below %s", p.Path)
@@ -216,14 +220,19 @@ func (s *Service) provisionAll(ctx context.Context) error {
 		}
 	})
 	s.noteAuditScopes(ctx)
-	return nil
+	return s.loadMoves(ctx)
 }
 
 // Call runs a function of a tenant.
 func (t tenantController) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
 	given := controller.ArgumentsOf(arguments)
-	if function == functionAddEvent {
+	switch function {
+	case functionAddEvent:
 		return nil, t.addEvent(ctx, at, given)
+	case functionMove:
+		return t.beginMove(ctx, at, given, by)
+	case functionCancelMove:
+		return nil, t.cancelMove(ctx, at.Path.Base())
 	}
 	if slices.ContainsFunc(fleetFunctions, func(f model.Function) bool { return f.Name == function }) {
 		return t.callFleet(ctx, at, function, given, by)

@@ -15,12 +15,14 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/admin/tenants/erasure"
+	"banyan/server/internal/admin/tenants/transfer"
 	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/alerting/oncall"
 	"banyan/server/internal/core/audit"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/core/references"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/federation/enrolment"
@@ -34,6 +36,8 @@ type History interface {
 	Trim(ctx context.Context, below model.Path, limit int64) (int64, error)
 	// Forget deletes all history below a path. It has to be called again until it is done.
 	Forget(ctx context.Context, below model.Path) (done bool, err error)
+	// MoveCopies moves what was copied from a peer to another path.
+	MoveCopies(ctx context.Context, peer model.NodeID, move *references.Move) error
 }
 
 // Erasure deletes what is stored of removed tenants. See erasure.Service.
@@ -51,6 +55,9 @@ type Config struct {
 	History  History
 
 	Enrolment *enrolment.Enrolment
+	Transfers *transfer.Worker
+	// AtStep is config.Config.Reached.
+	AtStep func(step string)
 }
 
 // Service is the module.
@@ -65,7 +72,9 @@ type Service struct {
 	Fleet         *fleet.Fleet
 	TunnelRecords func(context.Context, audit.Finder, controller.Arguments) ([]model.Argument, error)
 
-	wakePublisher, wakePlacer, wakeTrimmer, wakeRestorer, wakeProvisioner, wakeAuditor, wakeRemover chan struct{}
+	wakePublisher, wakePlacer, wakeTrimmer, wakeRestorer, wakeProvisioner, wakeAuditor, wakeRemover, wakeSweeper chan struct{}
+
+	moves moves
 
 	placing sync.Mutex // keeps placement and new users from overtaking the deletion of a tenant
 
@@ -111,7 +120,9 @@ func New(cfg Config) *Service {
 		wakePublisher: make(chan struct{}, 1), wakePlacer: make(chan struct{}, 1), wakeTrimmer: make(chan struct{}, 1),
 		wakeRestorer: make(chan struct{}, 1), wakeProvisioner: make(chan struct{}, 1), admitted: map[model.Path]placement{},
 		wakeAuditor: make(chan struct{}, 1),
+		wakeSweeper: make(chan struct{}, 1),
 	}
+	s.moves.wake, s.moves.byName = make(chan struct{}, 1), map[string]move{}
 	for _, log := range cfg.Logs.All {
 		log.Admit = s.admitEvents
 	}
@@ -140,6 +151,8 @@ func (s *Service) Module() controller.Module {
 			s.task("tenant checks", 10*time.Second, s.wakeRestorer, s.restoreChecks),
 			s.task("tenant probes", 10*time.Second, s.wakeProvisioner, s.provisionProbes),
 			s.task("tenant audit logs", time.Minute, s.wakeAuditor, s.noteAuditScopes),
+			{Name: "tenant moves", Run: s.runMoves},
+			s.task("links of moved probes", 10*time.Second, s.wakeSweeper, s.dropLinksLeftBehind),
 			s.task("tenant storage", 10*time.Second, s.wakeTrimmer, s.trimAll),
 		},
 	}
@@ -204,6 +217,7 @@ func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
 		controller.Signal(s.wakePlacer)
 		controller.Signal(s.wakeTrimmer)
 		controller.Signal(s.wakeAuditor)
+		controller.Signal(s.wakeSweeper)
 		controller.Signal(s.wakeRestorer)
 	}
 }

@@ -46,10 +46,7 @@ func (s *Service) chooseWorker(ctx context.Context, p *controller.Proposal) erro
 		if worker.Text() == "" || slices.Contains(names, worker.Text()) {
 			return nil
 		}
-		return &model.Error{
-			Kind: model.KindInvalid, Name: isolation.SettingWorker, Detail: "there is no worker " + strconv.Quote(controller.Clip(worker.Text(), 64)),
-			Remedy: "a worker is a node mounted at /workers/NAME; there are: " + cmp.Or(strings.Join(names, ", "), "none"),
-		}
+		return errNoWorker(worker.Text(), names)
 	}
 	if len(names) == 0 || p.By.Link != "" {
 		return nil
@@ -73,6 +70,13 @@ func (s *Service) chooseWorker(ctx context.Context, p *controller.Proposal) erro
 	chosen := slices.MinFunc(names, func(a, b string) int { return cmp.Compare(loads[a], loads[b]) })
 	p.Settings = append(p.Settings, model.Argument{Name: isolation.SettingWorker, Value: model.String(chosen)})
 	return nil
+}
+
+func errNoWorker(name string, workers []string) error {
+	return &model.Error{
+		Kind: model.KindInvalid, Name: isolation.SettingWorker, Detail: "there is no worker " + strconv.Quote(controller.Clip(name, 64)),
+		Remedy: "a worker is a node mounted at /workers/NAME; there are: " + cmp.Or(strings.Join(workers, ", "), "none"),
+	}
 }
 
 func (s *Service) reachable(worker string) bool {
@@ -105,10 +109,10 @@ func isOfFrontNode(setting string) bool {
 // syncRequests returns the requests that would make the worker's tenant match the front node's.
 func (s *Service) syncRequests(tenant *tree.Context) (requests []router.Request) {
 	home := homeOf(tenant)
-	if home == tenant.Path {
+	placed, there := s.Tree.Lookup(home)
+	if m, moving := s.moves.of(tenant.Path.Base()); home == tenant.Path || moving && (m.isStopped() || !there) {
 		return nil
 	}
-	placed, there := s.Tree.Lookup(home)
 	knowsProbes := there && placed.Schema.SettingIndex(isolation.SettingMaxProbes) >= 0 // an older worker does not
 	create := router.Request{Op: controller.OpCreate, Path: home, Kind: isolation.Kind, Label: tenant.Label}
 	for _, setting := range tenantSchema.Settings {
@@ -130,6 +134,9 @@ func (s *Service) syncRequests(tenant *tree.Context) (requests []router.Request)
 
 // isBehind reports whether a tenant's worker lacks a change.
 func (s *Service) isBehind(tenant *tree.Context) bool {
+	if m, _ := s.moves.of(tenant.Path.Base()); m.isStopped() {
+		return false
+	}
 	_, stale := s.staleContacts(tenant)
 	return stale || len(s.syncRequests(tenant)) > 0
 }

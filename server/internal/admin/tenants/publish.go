@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"banyan/model"
+	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
 	"banyan/tree"
 )
@@ -46,6 +47,8 @@ func (s *Service) samplesOf(tenant *tree.Context, a *account) *samples {
 	state, detail := s.stateOf(tenant, a)
 	out[variableState].Value = model.String(state)
 	out[variableDetail].Value = model.String(detail)
+	m, _ := s.moves.of(tenant.Path.Base())
+	out[variableMovingTo].Value = model.String(m.To)
 	out[variableHome].Value = model.Ref(model.Address{Path: home})
 	if home == tenant.Path {
 		s.mu.Lock()
@@ -76,10 +79,17 @@ func (s *Service) stateOf(tenant *tree.Context, a *account) (state, detail strin
 	s.mu.Lock()
 	problem := a.problem
 	s.mu.Unlock()
+	m, moving := s.moves.of(tenant.Path.Base())
 	switch {
 	case s.removerOf(tenant) != "":
 		return stateFailing, "its removal has begun, and has not ended yet"
 	case worker == "":
+	case moving && m.isStopped() && s.Now().Sub(m.Since) > maxStopped:
+		return stateFailing, "it runs nowhere, because its move to " + m.To + " does not get on" + controller.Because(m.problem)
+	case moving && m.problem != "":
+		return stateMoving, "to " + m.To + ": " + moveSteps[m.Step].text + ", but " + m.problem
+	case moving:
+		return stateMoving, "to " + m.To + ": " + moveSteps[m.Step].text
 	case !s.reachable(worker):
 		return stateStale, "the worker " + worker + " is unreachable"
 	case !s.isBehind(tenant):

@@ -1,6 +1,7 @@
 package tenants
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -62,7 +63,7 @@ func (s *Service) checkDelete(tenant *tree.Context, users []tree.Context, by acc
 	if worker != "" && s.Router.Has(homeOf(tenant)) && !s.reachable(worker) {
 		return model.Errorf(model.KindUnavailable, "the worker %s is unreachable, so nothing was removed", worker)
 	}
-	return s.checkNotElsewhere(tenant)
+	return cmp.Or(s.checkSettled(tenant.Path), s.checkNotElsewhere(tenant))
 }
 
 // setRemover stores who is removing a tenant, or that nobody is.

@@ -56,6 +56,12 @@ func (s *Service) placedOn(in controller.View, worker string) map[string]placeme
 		})
 	}
 
+	for _, m := range s.moves.list() {
+		if tenant, there := isolation.At(in, tenantPath(m.Name)); there && m.To == worker {
+			found[m.Name] = placementOf(tenant.SettingNamed)
+		}
+	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	maps.DeleteFunc(s.admitted, func(_ model.Path, p placement) bool { return time.Now().After(p.until) })

@@ -44,6 +44,7 @@ const (
 	stateStarting = "starting"
 	stateStale    = "stale"
 	stateFailing  = "failing"
+	stateMoving   = "moving"
 )
 
 // Variables of a tenant. Those from variableDevices on are measured by the node that runs it.
@@ -51,6 +52,7 @@ const (
 	variableState = iota
 	variableDetail
 	variableHome
+	variableMovingTo
 	variableDevices
 	variableContexts
 	variableEvents
@@ -89,15 +91,16 @@ var tenantSchema = model.Schema{
 		model.Option(settingMaxContexts, model.Plain, model.Int64(5000), "Maximum number of contexts, including parts of devices; at least 10."),
 		model.Option(settingMaxUsers, model.Plain, model.Int64(25), "Maximum number of users."),
 		model.Option(isolation.SettingMinPollInterval, model.Plain, model.Duration(time.Second), "The shortest poll_interval that can be set for a device."),
-		model.Option(isolation.SettingWorker, model.Plain, model.String(""), "The worker that runs it, mounted at /workers/NAME; empty is this node. If left out, the least loaded worker. It cannot be changed."),
+		model.Option(isolation.SettingWorker, model.Plain, model.String(""), "The worker that runs it, mounted at /workers/NAME; empty is this node. If left out, the least loaded worker. The function move changes it."),
 		model.Option(settingReserveWorker, model.Plain, model.Bool(false), "Whether its worker is reserved for it, and runs no other tenant."),
 		model.Option(isolation.SettingMaxProbes, model.Plain, model.Int64(10), "Maximum number of probes, including invited ones."),
 		model.Option(isolation.SettingAllowStatusPage, model.Risk, model.Bool(false), "Whether its administrators may publish a status page. Turning it off takes the page offline.").ForAdministrators(),
 	}, contactSettings),
 	Variables: []model.Variable{
-		variableState:    {Name: "state", Type: model.TypeString, Description: "ok, starting, stale (its worker is unreachable) or failing."},
+		variableState:    {Name: "state", Type: model.TypeString, Description: "ok, starting, moving, stale (its worker is unreachable) or failing."},
 		variableDetail:   {Name: "detail", Type: model.TypeString, Description: "The reason, if the state is not ok."},
 		variableHome:     {Name: "home", Type: model.TypeRef, Description: "The folder with the tenant's devices, alerts, channels and dashboards."},
+		variableMovingTo: {Name: isolation.VariableMovingTo, Type: model.TypeString, Description: "The worker to which it is moving, if any."},
 		variableDevices:  {Name: "devices", Type: model.TypeInt64, Description: "Number of the tenant's devices."},
 		variableContexts: {Name: "contexts", Type: model.TypeInt64, Description: "Number of the tenant's contexts."},
 		variableEvents:   {Name: "events", Type: model.TypeInt64, Description: "Events counted against its quota in the current minute."},
@@ -117,7 +120,7 @@ var tenantSchema = model.Schema{
 			},
 			Results: []model.Field{{Name: "items", Type: model.TypeTable, Description: "What goes, and what stays until when. The columns are outcome, what and detail."}}},
 		adoptFunction,
-	}, fleetFunctions...),
+	}, slices.Concat(fleetFunctions, moveFunctions)...),
 }
 
 // Variables of a probe that its link does not have.

@@ -10,6 +10,7 @@ import (
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/alerting/maintenance"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/subjects"
 	"banyan/tree"
 )
@@ -419,6 +420,10 @@ func (e *engine) release(in *instance) {
 	d, step := in.def, e.step(in, nil)
 	if d.failing == in {
 		d.failing = nil
+	}
+	if in.onVariable() && e.awaitsTenant(in) {
+		in.Observe(step, lifecycle.Unknown, isolation.ReasonMoving)
+		return
 	}
 	if in.onVariable() && e.isMoving(in) {
 		return // the next sweep checks it again

@@ -12,6 +12,7 @@ import (
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/subjects"
+	"banyan/server/internal/federation/links"
 	"banyan/tree"
 )
 
@@ -39,14 +40,15 @@ func (e *engine) dependents(c *tree.Context) (covers []model.Path, affected int)
 }
 
 // leftToTenant reports whether a definition is link-down, and the link is that of a tenant's probe.
-// The tenant has a definition of its own for it, which its routes and users can act on.
+// The tenant has a definition of its own for it, which its routes and users can act on, here or at the
+// worker to which it has moved.
 func (e *engine) leftToTenant(d *definition, link *tree.Context) bool {
 	if d.builtin != "link-down" {
 		return false
 	}
 	probe, is := isolation.ProbeOfLink(e.Tree, link.Path.Base())
 	_, shown := e.Tree.Lookup(probe.Context())
-	return is && shown
+	return is && shown || link.SettingNamed(links.SettingMovedTo).Text() != ""
 }
 
 // latest returns the current sample of a variable, or the zero sample if there is none.

@@ -98,7 +98,9 @@ func (e *engine) readPage(ctx context.Context, log model.Log) (more, used bool, 
 		return false, false, nil
 	}
 
-	page, err := e.Logs.All[log].Kept.Read(ctx, eventlog.Query{After: after, Wanted: func(event *model.KeptEvent) bool { return !lifecycle.IsTransition(event.Name) }})
+	page, err := e.Logs.All[log].Kept.Read(ctx, eventlog.Query{After: after, Wanted: func(event *model.KeptEvent) bool {
+		return !lifecycle.IsTransition(event.Name) && event.Origin != eventrecorder.InheritedBy(e.ID)
+	}})
 	if err != nil {
 		return false, true, err
 	}

@@ -11,6 +11,7 @@ import (
 	"banyan/server/internal/alerting/alerts/dependents"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/references"
 	"banyan/server/internal/core/subjects"
 	"banyan/tree"
@@ -24,7 +25,8 @@ const moveWithin = 10 * time.Second
 // found by ID, so it makes no difference on which node the move was made, or whether this one was running.
 func (e *engine) followMoves(delta *tree.Delta, always bool) {
 	mayBeMove := func(t tree.Tombstone) bool { return t.Kind == controller.KindMount || len(e.Tree.ByID(t.ID)) > 0 }
-	if always || slices.ContainsFunc(delta.Tombstones, mayBeMove) {
+	ofMovingTenant := func(c tree.Context) bool { return isolation.IsMoving(e.Tree, c.Path) }
+	if always || slices.ContainsFunc(delta.Tombstones, mayBeMove) || slices.ContainsFunc(delta.Contexts, ofMovingTenant) {
 		e.followSubjects()
 	}
 	if slices.ContainsFunc(delta.Contexts, func(c tree.Context) bool { return c.Schema.Kind == controller.KindMount && controller.Own(&c) }) {
@@ -40,8 +42,29 @@ func (e *engine) followSubjects() {
 		}
 		if paths := e.pathsOf(in.Record.Subject); len(paths) == 1 && paths[0] != in.path {
 			e.relocate(in, paths[0])
+		} else if to, moving := isolation.Moving(e.Tree, in.path); moving && len(paths) == 0 {
+			e.followTenant(in, to)
 		}
 	}
+}
+
+// followTenant relocates an alert once its subject has appeared at its tenant's new worker, with a new ID.
+func (e *engine) followTenant(in *instance, to model.Path) {
+	if c, there := e.Tree.Lookup(to); there {
+		in.Record.Subject = c.ID
+		e.markDirty(in)
+		if to != in.path {
+			e.relocate(in, to)
+		}
+	}
+}
+
+// awaitsTenant reports whether the subject of an open alert is on its way to another worker.
+func (e *engine) awaitsTenant(in *instance) bool {
+	if !in.Record.Open() || !in.def.running() {
+		return false
+	}
+	return isolation.IsMoving(e.Tree, in.path) && len(e.Tree.ByID(in.Record.Subject)) == 0
 }
 
 // isStandby reports whether a context of a moving site is watched at its other path instead.
@@ -145,7 +168,7 @@ func (e *engine) isMoving(in *instance) bool {
 	}
 
 	switch displaced := e.isDisplaced(in); {
-	case time.Duration(e.now-in.movingSince).Abs() < moveWithin:
+	case time.Duration(e.now-in.movingSince).Abs() < moveWithin, e.awaitsTenant(in):
 		return true
 	case !displaced:
 		in.movingSince = 0

@@ -363,3 +363,31 @@ func (e *engine) restore(c *tree.Context) {
 	in.Timer.Paused = r.Updated // unless a checkpoint knows better
 	e.schedule(in)
 }
+
+// Serial returns the number of the node's latest transition.
+func (s *Service) Serial() uint64 {
+	s.engine.lock()
+	defer s.engine.mu.Unlock()
+	return s.engine.serial
+}
+
+// SkipSerials prepares a stopped engine for alerts that another node has numbered up to a serial. Their
+// transitions then count as logged, and later ones get higher numbers, as the tiers above expect. The events
+// that have come with them count as evaluated.
+func (s *Service) SkipSerials(ctx context.Context, serial uint64) error {
+	e := s.engine
+	system, _ := e.Tree.Lookup(controller.SystemPath)
+	log := e.Logs.All[model.LogEvent]
+	var position logPosition
+	_ = json.Unmarshal(log.Kept.Mark(system.ID), &position) // a node without one has logged nothing
+
+	e.lock()
+	position.Serial = max(position.Serial, serial)
+	for i, cursor := range e.cursors {
+		position.Cursors[i] = max(position.Cursors[i], cursor)
+	}
+	e.mu.Unlock()
+	encoded, _ := json.Marshal(position) // numbers always encode
+	_, err := log.Append(ctx, eventlog.Recording{MarkOf: system.ID, Mark: encoded})
+	return err
+}

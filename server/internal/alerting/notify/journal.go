@@ -2,8 +2,10 @@ package notify
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"banyan/store"
 )
@@ -60,4 +62,20 @@ func (j journal) save(ctx context.Context, commit func(context.Context, store.Co
 		keys = keys[len(changes):]
 	}
 	return nil
+}
+
+// Renumber gives the deliveries among another node's records new sequence numbers from first on, in their
+// order, so that they replace none of this node's.
+func Renumber(records []store.PutRecord, first uint64) {
+	for i := range records {
+		for _, prefix := range []string{queuePrefix, logPrefix} {
+			if r := &records[i]; r.Space == space && strings.HasPrefix(r.Key, prefix) {
+				r.Key = sequenceKey(prefix, first+uint64(i))
+			}
+		}
+	}
+}
+
+func sequenceKey(prefix string, sequence uint64) string {
+	return fmt.Sprintf("%s%016x", prefix, sequence)
 }

@@ -266,7 +266,7 @@ func (d *dispatcher) closeMissing(now time.Time) {
 	mayReturn := func(a *Alert) bool {
 		path, _ := model.ParsePath(a.Definition)
 		overlay, stale := d.cfg.Tree.Staleness(path)
-		unreachable := stale && overlay.Before == 0
+		unreachable := stale && overlay.Before == 0 || isolation.IsMoving(d.cfg.Tree, path)
 		if gone, seen := d.vanished[a.ID]; seen {
 			a.Reason = gone.reason
 			return now.Sub(gone.at) < vanishGrace || unreachable

@@ -3,7 +3,6 @@ package notify
 import (
 	"cmp"
 	"crypto/rand"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -145,7 +144,7 @@ func (q *queue) lane(path string) *lane {
 
 func (q *queue) nextKey(prefix string) string {
 	q.sequence++
-	return fmt.Sprintf("%s%016x", prefix, q.sequence)
+	return sequenceKey(prefix, q.sequence)
 }
 
 func newID() string { return strings.ToLower(rand.Text()[:20]) }

@@ -17,6 +17,8 @@ import (
 	"banyan/server/internal/alerting/oncall/rota"
 	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
+	"banyan/server/internal/core/references"
 	"banyan/server/internal/core/router"
 	"banyan/store"
 	"banyan/tree"
@@ -42,7 +44,7 @@ type feed struct {
 
 // feedKey is the key of a feed's record, and the part of its token before the dot.
 func feedKey(user *tree.Context, path model.Path) string {
-	sum := sha256.Sum256([]byte(user.Path.String() + " " + path.String()))
+	sum := sha256.Sum256([]byte(user.Path.String() + " " + isolation.WithoutWorker(path)))
 	return hex.EncodeToString(sum[:12])
 }
 
@@ -80,6 +82,26 @@ func (s *Service) revokeFeed(r *http.Request, user *tree.Context) (any, error) {
 		return nil, cmp.Or[error](err, model.Errorf(model.KindNotFound, "%s has no calendar link for %s", user.Path.Base(), path))
 	}
 	return struct{}{}, s.commit(r, user, "revoked the calendar link for "+path.String(), store.DeleteRecord{Space: feedSpace, Key: key})
+}
+
+// MoveFeeds makes the calendar links to a tenant's rotas lead to those in its new home.
+func (s *Service) MoveFeeds(ctx context.Context, homes *references.Move) error {
+	var changes []store.Change
+	err := s.cfg.Store.Records(ctx, feedSpace, "", func(key string, value []byte) error {
+		var f feed
+		_ = json.Unmarshal(value, &f) // a damaged one has no path
+		path, moves := homes.NewPath(f.Path)
+		if c, there := s.cfg.Tree.Lookup(path); moves && there {
+			f.Path, f.Rota = path, c.ID
+			moved, _ := json.Marshal(f) // it was just decoded
+			changes = append(changes, store.PutRecord{Space: feedSpace, Key: key, Value: moved})
+		}
+		return nil
+	})
+	if err == nil && len(changes) > 0 {
+		_, err = s.cfg.Commits.Do(ctx, store.Commit{Changes: changes})
+	}
+	return err
 }
 
 // feedOf returns the user and the rota of a valid token.

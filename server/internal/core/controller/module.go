@@ -2,6 +2,7 @@ package controller
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"time"
 
@@ -129,6 +130,9 @@ type Task struct {
 	Name string
 	Run  func(ctx context.Context) error
 }
+
+// ErrReload is the result of a task that ends all tasks, so that the node is loaded again from what it has stored.
+var ErrReload = errors.New("the node has to be loaded again")
 
 // Route is a plain HTTP route on the API listener. The handler runs only for callers who meet the
 // requirement.

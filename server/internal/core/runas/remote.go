@@ -113,7 +113,10 @@ func (r *Remote) Keep(ctx context.Context, who access.Principal) error {
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	err := r.put(ctx, keyOf(who), wire)
+	var err error
+	if before := r.All()[keyOf(who)]; before == nil || !SameRights(before, wire) || !bytes.Equal(before.GetTenure(), wire.GetTenure()) {
+		err = r.put(ctx, keyOf(who), wire)
+	}
 	if err == nil {
 		r.used[keyOf(who)] = time.Now()
 	}
@@ -127,7 +130,7 @@ func (r *Remote) Update(ctx context.Context, link string, wire *linkv1.Restricti
 	defer r.mu.Unlock()
 	key := access.AuthorKey{Link: link, Author: wire.GetAuthor()}
 	before := r.All()[key]
-	if before == nil {
+	if before == nil || protobuf.Equal(before, wire) {
 		return nil
 	}
 
@@ -152,9 +155,6 @@ func (r *Remote) fits(key access.AuthorKey, wire *linkv1.Restriction) bool {
 }
 
 func (r *Remote) put(ctx context.Context, key access.AuthorKey, wire *linkv1.Restriction) error {
-	if before := r.All()[key]; before != nil && SameRights(before, wire) && bytes.Equal(before.GetTenure(), wire.GetTenure()) {
-		return nil
-	}
 	if !r.fits(key, wire) {
 		return &model.Error{
 			Kind: model.KindExhausted, Detail: "too many users and tokens have saved definitions over this link",

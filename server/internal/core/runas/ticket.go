@@ -18,6 +18,8 @@ import (
 type Provider struct {
 	ID     model.NodeID
 	Mounts []access.Mount
+	// Predecessors are the providers whose tickets this one may have taken over, with a tenant.
+	Predecessors []model.NodeID
 }
 
 // purpose binds a ticket to the node that was given it.
@@ -67,7 +69,7 @@ func (r *Remote) nameOf(author access.Principal) string {
 // only kept rights, and one whose rights cannot be determined has none.
 func (r *Remote) Renew(ctx context.Context, held *linkv1.Restriction, by Provider) *linkv1.Restriction {
 	none := &linkv1.Restriction{Author: held.GetAuthor(), Ticket: held.GetTicket()}
-	plain, err := r.cfg.Sealer.Open(held.GetTicket(), model.ContextID{}, by.purpose())
+	plain, err := r.openTicket(held, by)
 	if err != nil {
 		return none
 	}

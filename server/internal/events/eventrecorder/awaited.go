@@ -27,7 +27,7 @@ const LookAgain = 200 * time.Millisecond
 
 // Holds reports whether the reader must pause before an event.
 func (a *Awaited) Holds(e *model.KeptEvent) bool {
-	needsNoContext := e.Origin == a.self || e.Context.IsZero()
+	needsNoContext := IsOf(e.Origin, a.self) || e.Context.IsZero()
 	if needsNoContext || a.missing[e.Context] || len(a.tree.ByID(e.Context)) > 0 {
 		return false
 	}

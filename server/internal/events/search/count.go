@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/store/eventlog"
 )
 
@@ -88,7 +89,7 @@ func (c *Census) Run(ctx context.Context, timeout time.Duration) countAnswer {
 		work.Go(func() { parts[i] = m.count(askCtx, c) })
 	}
 	own := c.Here(askCtx, eventlog.Scan{Alike: true, Numbers: func(source model.EventSource) uint64 {
-		if source.Origin == self {
+		if eventrecorder.IsOf(source.Origin, self) {
 			return eventlog.AllNumbers
 		}
 		return 0

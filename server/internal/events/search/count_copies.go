@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"banyan/model"
+	"banyan/server/internal/events/eventrecorder"
 	"banyan/store/eventlog"
 )
 
@@ -101,7 +102,7 @@ func (l *leftover) Count(ctx context.Context, all *Tally) (scanned bool, err err
 // ShareOf returns what remains of a source. Usually all mounts that carry it agree, and no event
 // needs checking.
 func (l *leftover) ShareOf(source model.EventSource) Share {
-	if s, known := l.shares[source]; known || source.Origin == l.Node.ID {
+	if s, known := l.shares[source]; known || eventrecorder.IsOf(source.Origin, l.Node.ID) {
 		return s
 	}
 	lowest := uint64(eventlog.AllNumbers)

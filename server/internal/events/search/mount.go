@@ -116,7 +116,7 @@ func (m *Mount) Owns(node model.NodeID) bool {
 // accepts rewrites an event's references to local paths, and reports whether to accept it. A
 // provider may speak only for the owners of contexts below its mount.
 func (m *Mount) accepts(e *model.KeptEvent) bool {
-	if m.ownerOf(e.Context) != e.Origin || !m.search.Meant(e) {
+	if owner := m.ownerOf(e.Context); owner.IsZero() || !eventrecorder.IsOf(e.Origin, owner) || !m.search.Meant(e) {
 		return false
 	}
 	for i := range e.Fields {

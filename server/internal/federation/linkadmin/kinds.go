@@ -93,7 +93,7 @@ var linkSchema = model.Schema{
 		model.EmptyOption(links.SettingInvitedTill, model.Plain, model.TypeTime, "When the invitation expires.").AtItsNode(),
 		model.TextOption(links.SettingInvitedBy, model.Plain, "Who made the invitation.").AtItsNode(),
 		{Name: links.SettingAttempt, Type: model.TypeBytes, Secret: true, Right: model.RightAdminister, Local: true, Description: "Identifies the attempt that redeemed the invitation, so that it can be retried."},
-	}, []model.Setting{links.BeatSetting}, offsite.KeepSettings, links.LifeSettings, links.MemberSettings, []model.Setting{links.ServerNameSetting}, links.ApprovalSettings),
+	}, []model.Setting{links.BeatSetting}, offsite.KeepSettings, links.LifeSettings, links.MemberSettings, []model.Setting{links.ServerNameSetting, links.MovedToSetting}, links.ApprovalSettings),
 	Variables: slices.Concat([]model.Variable{
 		{Name: links.VariableState, Type: model.TypeString, Description: "One of invited, connecting, starting, up, partial (some mounts or exports are not up), idle (none is in use), stalled, stale, refused, withdrawn, disabled and revoked."},
 		{Name: links.VariableSince, Type: model.TypeTime, Description: "When it entered this state."},

@@ -12,3 +12,9 @@ func (l *Links) AuthorsAt(ctx context.Context, link string) (map[string]string, 
 	}
 	return l.Config.Authors.Identify(answer.GetStored(), provider), nil
 }
+
+// RenewAuthors returns once a provider has the present rights of all authors that it has stored.
+func (l *Links) RenewAuthors(ctx context.Context, link string) error {
+	_, err := l.renewals.renew(ctx, link, nil, true)
+	return err
+}

@@ -48,6 +48,7 @@ type Links struct {
 
 	Interests *interests
 	renewals  *renewals
+	nodeCalls map[string]nodeCall // by name; not changed once the node runs
 	traffic   *dailyTraffic
 	reaches   map[uint64][]model.Path // subtrees covered by each view; guarded by mu
 

@@ -71,9 +71,10 @@ func New(cfg Config) (*Links, error) {
 		loadedRows: make(map[model.ContextID][]peering.Row), Running: make(map[model.ContextID]*Mount), Permits: make(map[string]peering.Permitted),
 		points:      make(map[model.Path]router.MountPoint),
 		PinnedRoots: make(map[model.NodeID][]*x509.Certificate), views: make(map[uint64]*subscription.View), reaches: make(map[uint64][]model.Path),
-		Readmitted: make(map[string]time.Time),
+		Readmitted: make(map[string]time.Time), nodeCalls: map[string]nodeCall{},
 	}
 	l.renewals = &renewals{links: l, byLink: map[string]*renewal{}}
+	ServeNodeCall(l, callRedirect, l.serveRedirection)
 	l.Rehearsed = &Rehearsals{links: l, Lease: RehearsalLease, running: make(map[string]*injection)}
 	return l, nil
 }

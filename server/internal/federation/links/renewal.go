@@ -128,6 +128,7 @@ func (r *renewals) finish(state *renewal, stored []*linkv1.Restriction, err erro
 // renew sends a provider the restrictions that have changed, and returns those that it then has.
 func (r *renewals) renew(ctx context.Context, link string, stored []*linkv1.Restriction, list bool) ([]*linkv1.Restriction, error) {
 	provider := r.links.providerOf(link)
+	provider.Predecessors = r.links.otherWorkers(link)
 	if list {
 		answer, err := r.ask(ctx, link, provider, nil)
 		if err != nil {
@@ -143,7 +144,7 @@ func (r *renewals) renew(ctx context.Context, link string, stored []*linkv1.Rest
 	for _, held := range stored {
 		current := r.links.Config.Authors.Renew(ctx, held, provider)
 		all = append(all, current)
-		if !runas.SameRights(current, held) {
+		if r.links.Config.Authors.IsOutdated(held, current, provider) {
 			changed = append(changed, current)
 		}
 	}

@@ -114,6 +114,9 @@ func (l *Links) PrincipalOf(who access.Principal) *linkv1.Principal {
 
 // Serve runs a request from a link's peer.
 func (l *Links) Serve(ctx context.Context, link string, request *linkv1.ExecuteRequest) (*linkv1.ExecuteResponse, error) {
+	if call := l.nodeCallOf(request); call != nil {
+		return serveNodeCall(ctx, call, link, request)
+	}
 	return l.serve(ctx, link, request, false)
 }
 

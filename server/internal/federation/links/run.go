@@ -22,6 +22,9 @@ func (l *Links) Run(ctx context.Context) error {
 	defer cancel()
 	l.loadExpected(ctx)
 	l.sweepClones(ctx)
+	if l.Config.Cluster == nil && l.Tree.Horizon() > l.Store.FirstChange() { // the start has lost a mirror, which the next one would not know
+		l.trim(ctx)
+	}
 	l.Reconcile(ctx) // before listening, so that no peer is wrongly told its link is unknown
 	var work sync.WaitGroup
 	work.Go(func() { _ = l.Leaf.Run(inner) })

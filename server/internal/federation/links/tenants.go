@@ -2,6 +2,7 @@ package links
 
 import (
 	"context"
+	"slices"
 
 	"banyan/model"
 	"banyan/peering"
@@ -77,4 +78,23 @@ func (l *Links) viaOf(p *router.MountPoint, answer *linkv1.ExecuteResponse) []st
 func (l *Links) probePermission() *peering.Permission {
 	permit := peering.Permit{Revoked: l.RevokedIDs()}
 	return &peering.Permission{Permit: permit, Told: &linkv1.Permit{By: l.Self.Name}}
+}
+
+// otherWorkers returns the nodes from which a tenant may have moved to the provider of a link.
+func (l *Links) otherWorkers(link string) (workers []model.NodeID) {
+	l.mu.RLock()
+	var names []string
+	for point, p := range l.points {
+		if point.Parent() == isolation.Workers {
+			names = append(names, p.Link)
+		}
+	}
+	l.mu.RUnlock()
+
+	for i := 0; i < len(names) && slices.Contains(names, link); i++ {
+		if _, id, joined := l.Provider(names[i]); joined && names[i] != link {
+			workers = append(workers, id)
+		}
+	}
+	return workers
 }

@@ -61,7 +61,7 @@ func (l *syncedMounts) Since(of model.NodeID) (last time.Time, all bool) {
 // can be slow.
 func (t *eventFilter) Undecided(e *model.KeptEvent) bool {
 	in := t.exports.replication
-	if e.Origin == in.Self.Node || e.Context.IsZero() || len(in.Tree.ByID(e.Context)) > 0 {
+	if eventrecorder.IsOf(e.Origin, in.Self.Node) || e.Context.IsZero() || len(in.Tree.ByID(e.Context)) > 0 {
 		return false
 	}
 	if tombstone, removed := in.Tree.Removed(e.Context); removed && !tombstone.Withdrawn {

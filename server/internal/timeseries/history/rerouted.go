@@ -53,10 +53,7 @@ func (h *History) Reroute(ctx context.Context, site, peer model.NodeID, move *re
 		return err
 	}
 	h.rerouted.Store(site.String(), peer.String())
-
-	h.copyPaths.mu.Lock()
-	defer h.copyPaths.mu.Unlock()
-	return h.moveSite(ctx, site, move)
+	return h.MoveCopies(ctx, site, move)
 }
 
 // answersFor reports whether a mount's provider is responsible for a copy: it has sent the copy, or has
@@ -103,4 +100,11 @@ func (h *History) beforeRerouting(ctx context.Context, current *source) (found [
 		}
 	}
 	return found
+}
+
+// MoveCopies moves what was copied from a peer below one path to another, where a successor continues it.
+func (h *History) MoveCopies(ctx context.Context, peer model.NodeID, move *references.Move) error {
+	h.copyPaths.mu.Lock()
+	defer h.copyPaths.mu.Unlock()
+	return h.moveSite(ctx, peer, move)
 }

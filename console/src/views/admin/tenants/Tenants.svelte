@@ -17,6 +17,7 @@
   import Status from '../../../ui/Status.svelte';
   import { openSignOn } from '../../signin/providers';
   import ExportDialog from './ExportDialog.svelte';
+  import MoveDialog from './MoveDialog.svelte';
   import ProbesDialog from './ProbesDialog.svelte';
   import RemoveDialog from './RemoveDialog.svelte';
   import Usage from './Usage.svelte';
@@ -40,6 +41,10 @@
       },
       { label: 'Single sign-on…', icon: 'key', run: () => openSignOn(path).catch(toastFailure) },
     ];
+    if (session.can(path, 'administer') && textOf(path, 'worker')) {
+      const run = () => openDialog(MoveDialog, { path, name, textOf: (entry: string) => textOf(path, entry) });
+      items.push({ label: 'Move to another worker', icon: 'tenant', run });
+    }
     if (session.can(`${path}/users`, 'administer'))
       items.push({ label: 'Export data', icon: 'download', run: () => openDialog(ExportDialog, { path, name }) });
     if (session.can(path, 'administer'))

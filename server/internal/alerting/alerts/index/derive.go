@@ -6,6 +6,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/lifecycle"
+	"banyan/server/internal/core/isolation"
 )
 
 // derive builds an Alert from a record and from local state: staleness, maintenance windows, root
@@ -53,6 +54,10 @@ func (x *Index) derive(s *alertEntry, now model.Time) *Alert {
 			} else if end != 0 { // the window has ended, which the unreachable owner cannot report
 				window = model.Root
 			}
+		}
+		if x.moving[s.context] == s {
+			a.Unreachable = true
+			a.UnknownReason = map[bool]string{true: isolation.ReasonMoving}[a.Active]
 		}
 		window = cmp.Or(x.ownWindowOf(s), window)
 	}

@@ -17,6 +17,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerting/alerts/lifecycle"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/router"
 	"banyan/server/internal/core/subjects"
 	"banyan/store"
@@ -40,6 +41,7 @@ type Index struct {
 	closed      map[model.Path]*alertEntry   // records that are not open
 	ends        map[string]*alertEntry       // by the ID of an occurrence whose end the record holds
 	drills      map[model.Path]*alertEntry   // the entries that are drills
+	moving      map[model.Path]*alertEntry   // the entries whose contexts are on their way to another worker
 	gaps        map[model.Path]gap
 	queued      queuedActions
 	open        map[string]*Alert
@@ -67,7 +69,7 @@ type Windows interface {
 // New makes an index.
 func New(cfg Config) *Index {
 	return &Index{
-		Config: cfg, wake: make(chan struct{}, 1), drills: map[model.Path]*alertEntry{},
+		Config: cfg, wake: make(chan struct{}, 1), drills: map[model.Path]*alertEntry{}, moving: map[model.Path]*alertEntry{},
 		entries: map[model.Path]*alertEntry{}, byID: map[string][]*alertEntry{}, covering: map[model.Path][]*alertEntry{},
 		ends: map[string]*alertEntry{}, closed: map[model.Path]*alertEntry{}, open: map[string]*Alert{}, subscribers: map[*subscription]bool{},
 		gaps: map[model.Path]gap{}, queued: queuedActions{map[store.RequestID]*queuedAction{}, map[string][]*queuedAction{}},
@@ -157,18 +159,33 @@ func (x *Index) refresh(ctx context.Context) {
 		x.noteEnds(path, next)
 	}
 
+	remove := func(path model.Path) {
+		if s := x.entries[path]; s != nil && isolation.IsMoving(x.Tree, path) {
+			x.moving[path] = s
+			touched[s.id] = true
+		} else {
+			replace(path, nil)
+		}
+	}
+
 	delta, missed := x.cursor.Next(x.Tree, func(c *tree.Context) bool { return c.Schema.Kind == access.KindOpenAlert }, nil)
 	if missed {
 		for _, path := range slices.AppendSeq(slices.Collect(maps.Keys(x.entries)), maps.Keys(x.closed)) {
 			if _, there := x.Tree.Lookup(path); !there {
-				replace(path, nil)
+				remove(path)
 			}
 		}
 	}
 	for i := range delta.Tombstones {
 		t := &delta.Tombstones[i]
 		if s := cmp.Or(x.entries[t.Path], x.closed[t.Path]); s != nil && s.contextID == t.ID {
-			replace(t.Path, nil)
+			remove(t.Path)
+		}
+	}
+	for path := range x.moving { // first, so that the same alert can take its place
+		now, moving := isolation.Moving(x.Tree, path)
+		if !moving || slices.ContainsFunc(delta.Contexts, func(c tree.Context) bool { return c.Path == now }) {
+			replace(path, nil)
 		}
 	}
 	for i := range delta.Contexts {
@@ -299,6 +316,7 @@ func (x *Index) unlink(path model.Path) *alertEntry {
 	}
 	delete(x.entries, path)
 	delete(x.drills, path)
+	delete(x.moving, path)
 	drop(x.byID, s.id, s)
 	for _, covered := range s.Covers {
 		drop(x.covering, covered, s)

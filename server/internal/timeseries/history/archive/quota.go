@@ -42,6 +42,7 @@ func keysBelow(path model.Path) (from, until string) {
 func (a *Archive) Forget(ctx context.Context, below model.Path) (done bool, err error) {
 	buffered := false
 	a.mu.Lock()
+	a.unreserve(func(s *series) bool { return below.Contains(s.key.Path) })
 	for _, s := range a.series {
 		if buffered = below.Contains(s.key.Path); buffered {
 			break

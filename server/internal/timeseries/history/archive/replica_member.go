@@ -197,6 +197,9 @@ func (m member) Keys(ctx context.Context, from, until string) (keys []string, er
 		m.mu.Unlock()
 	}
 	err = m.withReader(ctx, func(db *disk.DB) error { // second, since a series leaves memory once it has a row
+		if db == nil {
+			return nil
+		}
 		var text string
 		return disk.EachRow(ctx, db.SQL, "SELECT key FROM series WHERE key >= ? AND key < ?", []any{from, until}, []any{&text}, func() error {
 			keys = append(keys, text)

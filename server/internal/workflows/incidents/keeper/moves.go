@@ -10,6 +10,7 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/workflows/incidents/index"
 	"banyan/server/internal/workflows/incidents/timeline"
@@ -37,9 +38,9 @@ func (k *Keeper) applyMoves(ctx context.Context) error {
 		return nil
 	}
 
-	tombstones, after := k.removals.next(k.Tree)
+	tombstones, tenantMoves, after := k.removals.next(k.Tree)
 	moved := k.movesIn(tombstones)
-	for i := 0; i < len(own) && len(moved) > 0; i++ {
+	for i := 0; i < len(own) && (len(moved) > 0 || tenantMoves); i++ {
 		for changes := range slices.Chunk(k.relocated(own[i], moved), commitChanges) {
 			if _, err := k.Commits.Do(ctx, store.Commit{Changes: changes}); err != nil {
 				return err
@@ -98,7 +99,7 @@ func (k *Keeper) relocated(in *index.Stored, moved moves) (changes []store.Chang
 
 		e, changed := *stored, false
 		relocate(&e, &about, func(old model.Path) model.Path {
-			now := moved.translate(old, c.Change)
+			now, _ := isolation.Moving(k.Tree, moved.translate(old, c.Change))
 			changed = changed || now != old
 			return now
 		})

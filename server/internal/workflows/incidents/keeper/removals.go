@@ -1,8 +1,11 @@
 package keeper
 
 import (
+	"slices"
+
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/core/subjects"
 	"banyan/server/internal/workflows/incidents/index"
 	"banyan/tree"
@@ -17,9 +20,11 @@ type removals struct {
 	watched *index.Snapshot                // the snapshot that quoted was built from
 }
 
-// next returns the removals since r's position, and the state to use once they have been applied.
-func (r removals) next(t *tree.Tree) (tombstones []tree.Tombstone, after removals) {
-	delta, missed := r.cursor.Next(t, func(*tree.Context) bool { return false }, nil)
+// next returns the removals since r's position, whether a moving tenant has arrived, and the state to
+// use once that has been applied.
+func (r removals) next(t *tree.Tree) (tombstones []tree.Tombstone, tenantMoves bool, after removals) {
+	delta, missed := r.cursor.Next(t, func(c *tree.Context) bool { return c.Schema.Kind == isolation.Kind }, nil)
+	tenantMoves = slices.ContainsFunc(delta.Contexts, func(c tree.Context) bool { return isolation.IsMoving(t, c.Path) })
 	tombstones = delta.Tombstones
 	if missed {
 		for path, id := range r.quoted {
@@ -31,7 +36,7 @@ func (r removals) next(t *tree.Tree) (tombstones []tree.Tombstone, after removal
 	if missed || len(tombstones) > 0 {
 		r.quoted = nil
 	}
-	return tombstones, r
+	return tombstones, tenantMoves, r
 }
 
 // watchQuotes notes the contexts that incidents quote, and those that stand for their sites.

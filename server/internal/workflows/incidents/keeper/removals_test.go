@@ -22,7 +22,7 @@ func TestMoveIsFoundAfterTheTreeHasForgottenIt(t *testing.T) {
 	}
 	before, leaving := place("berlin")
 	live.Apply(before, nil)
-	_, r := removals{}.next(live)
+	_, _, r := removals{}.next(live)
 	r.watch(live, model.MustPath("/berlin/d0/fan"))
 
 	after, _ := place("sites/berlin")
@@ -32,11 +32,11 @@ func TestMoveIsFoundAfterTheTreeHasForgottenIt(t *testing.T) {
 		t.Fatal("the tree has not forgotten the removal")
 	}
 
-	stones, r := r.next(live)
+	stones, _, r := r.next(live)
 	if !slices.ContainsFunc(stones, isFirst) {
 		t.Errorf("the quoted device is not among the removals: %v", stones)
 	}
-	if again, _ := r.next(live); len(again) > 0 {
+	if again, _, _ := r.next(live); len(again) > 0 {
 		t.Errorf("removals are reported twice: %v", again)
 	}
 }
