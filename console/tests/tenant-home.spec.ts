@@ -78,7 +78,18 @@ test('the provider moves a tenant to another worker', async ({ browser }) => {
   const second = CLOUD.replace(/^.*w1.*$/gm, (line) => `${line}\n${line.replaceAll('w1', 'w2')}`);
   const net = await Network.up(second);
   try {
-    await net.at('front', 'tenants', 'add', 'acme', '--label', 'Acme Water', '--worker', 'w1', '--allow', '10.1.0.0/16');
+    await net.at(
+      'front',
+      'tenants',
+      'add',
+      'acme',
+      '--label',
+      'Acme Water',
+      '--worker',
+      'w1',
+      '--allow',
+      '10.1.0.0/16',
+    );
     const page = await net.signIn(browser, 'front', 'admin');
     await go(page, 'tenants');
     await button(page, 'Actions for Acme Water').click();
