@@ -3079,7 +3079,7 @@ type NewIncident struct {
 	// Alerts The IDs of open alerts.
 	Alerts *[]string `json:"alerts,omitempty"`
 
-	// At Where the node is mounted at which it is to live; by default this node.
+	// At Where the node is mounted at which it is to live, or a tenant; by default this node, or the caller's tenant.
 	//
 	// Examples: /sites/berlin
 	At *string `json:"at,omitempty"`
@@ -4598,16 +4598,16 @@ type MoveContextParams struct {
 
 // RunReportParams defines parameters for RunReport.
 type RunReportParams struct {
-	// Type table, availability, alerts, consumption or query. Give this or saved.
+	// Type table, availability, alerts, consumption, query or usage. Give this or saved.
 	Type *string `form:"type,omitempty" json:"type,omitempty"`
 
-	// Saved The path of a saved table or report at this node. Other parameters replace its settings.
+	// Saved The path of a saved table or report at this node, or in one of its tenants. Other parameters replace its settings.
 	Saved *string `form:"saved,omitempty" json:"saved,omitempty"`
 
 	// Format json (the default), csv, xlsx, html or pdf.
 	Format *string `form:"format,omitempty" json:"format,omitempty"`
 
-	// Paths All types but query: patterns of contexts, separated by commas.
+	// Paths All types but query and usage: patterns of contexts, separated by commas.
 	Paths *string `form:"paths,omitempty" json:"paths,omitempty"`
 
 	// Variables table, availability and consumption: names of variables, separated by commas.
@@ -4616,7 +4616,7 @@ type RunReportParams struct {
 	// Period All types but table: like 24h, yesterday, last-month or 2026-11-01..2026-11-15.
 	Period *string `form:"period,omitempty" json:"period,omitempty"`
 
-	// Step alerts, consumption and query: hour, day, week, month or none.
+	// Step alerts, consumption, query and usage: hour (except for usage), day, week, month or none.
 	Step *string `form:"step,omitempty" json:"step,omitempty"`
 
 	// Timezone Like Europe/Berlin; default the node's.
@@ -4669,6 +4669,12 @@ type RunReportParams struct {
 
 	// Query query: PromQL, in which $__interval is the length of the step.
 	Query *string `form:"query,omitempty" json:"query,omitempty"`
+
+	// Tenants usage: names of tenants, separated by commas; by default all that the caller may see.
+	Tenants *string `form:"tenants,omitempty" json:"tenants,omitempty"`
+
+	// Prices consumption and usage: the path of a price list, which adds amounts and a total.
+	Prices *string `form:"prices,omitempty" json:"prices,omitempty"`
 
 	// Logo The path of a logo, or none; default /reports/logo.
 	Logo *string `form:"logo,omitempty" json:"logo,omitempty"`
@@ -9683,6 +9689,30 @@ func NewRunReportRequest(server string, params *RunReportParams) (*http.Request,
 		if params.Query != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "query", *params.Query, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Tenants != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "tenants", *params.Tenants, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Prices != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "prices", *params.Prices, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

@@ -3119,7 +3119,7 @@ export interface components {
             /** @description The IDs of open alerts. */
             alerts?: string[];
             /**
-             * @description Where the node is mounted at which it is to live; by default this node.
+             * @description Where the node is mounted at which it is to live, or a tenant; by default this node, or the caller's tenant.
              * @example /sites/berlin
              */
             at?: string;
@@ -7250,19 +7250,19 @@ export interface operations {
     runReport: {
         parameters: {
             query?: {
-                /** @description table, availability, alerts, consumption or query. Give this or saved. */
+                /** @description table, availability, alerts, consumption, query or usage. Give this or saved. */
                 type?: string;
-                /** @description The path of a saved table or report at this node. Other parameters replace its settings. */
+                /** @description The path of a saved table or report at this node, or in one of its tenants. Other parameters replace its settings. */
                 saved?: string;
                 /** @description json (the default), csv, xlsx, html or pdf. */
                 format?: string;
-                /** @description All types but query: patterns of contexts, separated by commas. */
+                /** @description All types but query and usage: patterns of contexts, separated by commas. */
                 paths?: string;
                 /** @description table, availability and consumption: names of variables, separated by commas. */
                 variables?: string;
                 /** @description All types but table: like 24h, yesterday, last-month or 2026-11-01..2026-11-15. */
                 period?: string;
-                /** @description alerts, consumption and query: hour, day, week, month or none. */
+                /** @description alerts, consumption, query and usage: hour (except for usage), day, week, month or none. */
                 step?: string;
                 /** @description Like Europe/Berlin; default the node's. */
                 timezone?: string;
@@ -7298,6 +7298,10 @@ export interface operations {
                 readings?: string;
                 /** @description query: PromQL, in which $__interval is the length of the step. */
                 query?: string;
+                /** @description usage: names of tenants, separated by commas; by default all that the caller may see. */
+                tenants?: string;
+                /** @description consumption and usage: the path of a price list, which adds amounts and a total. */
+                prices?: string;
                 /** @description The path of a logo, or none; default /reports/logo. */
                 logo?: string;
                 /** @description With saved, which may then be a mounted report, and nothing else: the ID of a stored run to download. The report's function stored lists them. */

@@ -3221,7 +3221,7 @@ components:
             type: string
           type: array
         at:
-          description: Where the node is mounted at which it is to live; by default this node.
+          description: Where the node is mounted at which it is to live, or a tenant; by default this node, or the caller's tenant.
           examples:
             - /sites/berlin
           type: string
@@ -9529,21 +9529,21 @@ paths:
       description: A saved or ad-hoc one, with the caller's rights. It is also served at /v1/report, without the prefix /api.
       operationId: runReport
       parameters:
-        - description: table, availability, alerts, consumption or query. Give this or saved.
+        - description: table, availability, alerts, consumption, query or usage. Give this or saved.
           explode: false
           in: query
           name: type
           schema:
-            description: table, availability, alerts, consumption or query. Give this or saved.
+            description: table, availability, alerts, consumption, query or usage. Give this or saved.
             examples:
               - availability
             type: string
-        - description: The path of a saved table or report at this node. Other parameters replace its settings.
+        - description: The path of a saved table or report at this node, or in one of its tenants. Other parameters replace its settings.
           explode: false
           in: query
           name: saved
           schema:
-            description: The path of a saved table or report at this node. Other parameters replace its settings.
+            description: The path of a saved table or report at this node, or in one of its tenants. Other parameters replace its settings.
             type: string
         - description: json (the default), csv, xlsx, html or pdf.
           explode: false
@@ -9552,12 +9552,12 @@ paths:
           schema:
             description: json (the default), csv, xlsx, html or pdf.
             type: string
-        - description: "All types but query: patterns of contexts, separated by commas."
+        - description: "All types but query and usage: patterns of contexts, separated by commas."
           explode: false
           in: query
           name: paths
           schema:
-            description: "All types but query: patterns of contexts, separated by commas."
+            description: "All types but query and usage: patterns of contexts, separated by commas."
             type: string
         - description: "table, availability and consumption: names of variables, separated by commas."
           explode: false
@@ -9573,12 +9573,12 @@ paths:
           schema:
             description: "All types but table: like 24h, yesterday, last-month or 2026-11-01..2026-11-15."
             type: string
-        - description: "alerts, consumption and query: hour, day, week, month or none."
+        - description: "alerts, consumption, query and usage: hour (except for usage), day, week, month or none."
           explode: false
           in: query
           name: step
           schema:
-            description: "alerts, consumption and query: hour, day, week, month or none."
+            description: "alerts, consumption, query and usage: hour (except for usage), day, week, month or none."
             type: string
         - description: Like Europe/Berlin; default the node's.
           explode: false
@@ -9698,6 +9698,20 @@ paths:
           name: query
           schema:
             description: "query: PromQL, in which $__interval is the length of the step."
+            type: string
+        - description: "usage: names of tenants, separated by commas; by default all that the caller may see."
+          explode: false
+          in: query
+          name: tenants
+          schema:
+            description: "usage: names of tenants, separated by commas; by default all that the caller may see."
+            type: string
+        - description: "consumption and usage: the path of a price list, which adds amounts and a total."
+          explode: false
+          in: query
+          name: prices
+          schema:
+            description: "consumption and usage: the path of a price list, which adds amounts and a total."
             type: string
         - description: The path of a logo, or none; default /reports/logo.
           explode: false
@@ -12243,6 +12257,50 @@ paths:
       summary: Start a task by its webhook
       tags:
         - senders
+  /v1/tenant-export:
+    get:
+      description: It is for the provider and the tenant's administrators, and is audited. An archive that was cut short cannot be opened.
+      externalDocs:
+        url: /help/reference/tenant-leaving#exporting-a-tenant
+      operationId: exportTenant
+      parameters:
+        - description: The tenant's name.
+          example: acme
+          in: query
+          name: tenant
+          required: true
+          schema:
+            type: string
+      responses:
+        "200":
+          content:
+            application/zip: {}
+          description: A ZIP archive.
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A parameter or the body is invalid.
+        "401":
+          description: The token is missing, invalid or expired.
+        "403":
+          description: The caller lacks the right.
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: It does not exist, or is hidden from the caller.
+        "429":
+          description: A limit was reached. Try again later.
+        default:
+          description: Another error.
+      servers:
+        - url: /
+      summary: Download a tenant's data
+      tags:
+        - operations
   /v1/traces:
     post:
       description: As in OTLP/HTTP. The same port also serves OTLP/gRPC.

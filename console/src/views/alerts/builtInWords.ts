@@ -46,6 +46,7 @@ export const WORDS: Record<string, { sentence: string; when: string; severity: s
   "settings-damaged": { sentence: "A stored setting fails its checksum.", when: "value != \"\"", severity: "", delay: "" },
   "sink-set-aside": { sentence: "A sink holds records that its destination refuses.", when: "value > 0", severity: "", delay: "" },
   "sso-failing": { sentence: "An OpenID Connect provider cannot be asked about its users.", when: "kind == \"oidc\" && value != \"\"", severity: "", delay: "" },
+  "tenant-failing": { sentence: "A tenant is failing, or a worker runs one that the front node does not know.", when: "value != \"\" && (kind != \"tenant\" || vars.state == \"failing\")", severity: "", delay: "" },
   "token-paused": { sentence: "A token that is in use is paused, or will be within a week.", when: "value != \"\"", severity: "", delay: "" },
   "upgrade-failed": { sentence: "A roll-out has stopped, or a node cannot use its downloaded version.", when: "value != \"\"", severity: "", delay: "" },
   "uplink-down": { sentence: "A link to a consumer is down. The alert is listed only on this node.", when: "settings.role == \"provider\" && value in [\"connecting\", \"starting\", \"stale\", \"stalled\", \"refused\"]", severity: "", delay: "" },
