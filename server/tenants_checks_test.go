@@ -99,9 +99,13 @@ func TestHeavyChecksOfATenantAreItsOwn(t *testing.T) {
 			for _, function := range []string{"list", "accept"} {
 				c.refuses("40", acme.token, "call "+acme.home+"/checks:"+function, "path="+other+"/devices")
 			}
-			for _, token := range []string{acme.token, c.token} {
-				c.refuses("not a device of this tenant", token, "create "+acme.home+"/checks/x check-override", "check=certificate", "enabled=false", "target="+other+"/devices")
-			}
+		}
+		for _, token := range []string{acme.token, c.token} {
+			override := "create " + acme.home + "/checks/x check-override"
+			c.refuses("not a device of this tenant", token, override, "check=certificate", "enabled=false", "target="+globex.home+"/devices")
+			c.ok(token, override, "check=certificate", "target="+c.prefix+"/devices") // relative to the home, and never the node's own
+			c.untilText(func() string { return c.worker.textAt(acme.own + "/checks/x:target") }, acme.own+"/devices")
+			c.ok(token, "remove "+acme.home+"/checks/x")
 		}
 		c.refuses("not a device of this node", c.token, "call "+c.prefix+"/checks:set", append([]string{"path=" + acme.home + "/devices"}, expiring...)...)
 		c.ok(c.token, "call "+acme.own+"/users:add", "name=bob", "right=operate")

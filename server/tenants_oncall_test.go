@@ -127,6 +127,10 @@ func tryHeartbeat(t *testing.T, c *cloud) {
 	c.ok(acme.token, "set "+acme.home+"/routes/all:enabled", "false")
 	c.until(acme.home+"/channels/a:state", "failing")
 
+	c.ok(acme.token, "set "+acme.home+"/routes/all:enabled", "true")
+	c.ok(c.token, "set /tenants/acme:allow", "127.0.0.0/8")
+	c.untilText(func() string { return c.textAt(acme.home + "/channels/a:detail") }, notAllowed) // a subnet does not include the node's host
+
 	c.ok(c.token, "set /tenants/acme:min_poll_interval", "10s")
 	c.until(acme.home+":min_poll_interval", "10s")
 	c.refuses("minimum interval is 10s", acme.token, create("b"), url, "interval=5s")

@@ -126,6 +126,8 @@ var topics = map[string]string{
 	"form/import":              "reference/devices#adding-many-devices",
 	"form/limit":               "reference/console#setting-a-limit",
 	"form/maintenance":         "reference/maintenance#in-the-console",
+	"form/export-tenant":       "reference/tenant-leaving#exporting-a-tenant",
+	"form/remove-tenant":       "reference/tenant-leaving#removing-a-tenant",
 	"form/move-tenant":         "reference/tenants#moving-a-tenant",
 	"form/relink-site":         "reference/when-things-change#move-a-site-below-a-region",
 	"form/move-site":           "reference/when-things-change#move-a-site",

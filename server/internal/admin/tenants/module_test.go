@@ -12,6 +12,7 @@ import (
 	"banyan/server/internal/alerting/alerts"
 	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/references"
 	"banyan/server/internal/workflows/incidents/keeper"
 	"banyan/server/moduletest"
 	"banyan/store"
@@ -25,6 +26,8 @@ type slowHistory struct {
 }
 
 func (*slowHistory) Trim(context.Context, model.Path, int64) (int64, error) { return 0, nil }
+
+func (*slowHistory) MoveCopies(context.Context, model.NodeID, *references.Move) error { return nil }
 
 func (h *slowHistory) Forget(_ context.Context, below model.Path) (done bool, err error) {
 	h.mu.Lock()

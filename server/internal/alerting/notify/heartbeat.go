@@ -216,7 +216,7 @@ func (s *Service) sendHeartbeat(ctx context.Context, c *tree.Context) error {
 	}
 	h.path = c.Path
 	if s.inTenant(c.Path) {
-		h.limits.allowed = func() *egress.List { return isolation.Egress(s.cfg.Tree, c.Path) }
+		h.limits.allowed = func() *egress.List { return isolation.EgressSparingNodes(s.cfg.Tree, c.Path) }
 	}
 	needed, err := s.checkAlarmPath(ctx, h)
 	if err == nil {

@@ -12,7 +12,7 @@
   const remove = () => call(`${path}:delete`, { texts: { name: base(path) } }).then(close);
 </script>
 
-<Dialog title="Remove {name}?" {close} submit="Remove tenant" danger onsubmit={remove}>
+<Dialog help="form/remove-tenant" title="Remove {name}?" {close} submit="Remove tenant" danger onsubmit={remove}>
   <p class="soft wrap">This cannot be undone. To keep its data, export that first.</p>
   {#await preview then { items }}
     {#each Object.entries(OUTCOMES) as [outcome, heading] (outcome)}

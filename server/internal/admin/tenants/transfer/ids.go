@@ -78,7 +78,8 @@ func (w *Worker) translate(ctx context.Context, tenant string, source model.Node
 		return err
 	}
 	t := &translator{source: source, target: w.cfg.ID, known: known}
-	if adapt(t); len(t.missing) == 0 {
+	adapt(t)
+	if len(t.missing) == 0 {
 		return nil
 	}
 	if _, err := w.newIDs(ctx, tenant, source, t.missing); err != nil {

@@ -46,7 +46,8 @@ func TestTranslatorReplacesOnlyTheIDsOfTheSource(t *testing.T) {
 	if want := strings.Join([]string{renewed.String(), probe.String(), renewed.Node.String()}, ","); got != want || len(tr.missing) > 0 {
 		t.Errorf("got %s, missing %v", got, tr.missing)
 	}
-	if tr.text(unknown.String()); len(tr.missing) != 1 || tr.missing[0] != unknown {
+	_ = tr.text(unknown.String())
+	if len(tr.missing) != 1 || tr.missing[0] != unknown {
 		t.Errorf("missing %v", tr.missing)
 	}
 }
