@@ -200,8 +200,8 @@ func (r *running) giveSecrets(t *testing.T, found canaries) {
 		switch {
 		case len(secrets) == 0 || kind == controller.KindLink || kind == controller.KindToken: // those two follow below
 			continue
-		case kind == "tenant":
-			path = model.MustPath("/tenants/canary")
+		case kind == "tenant": // its only secret is a copy of its users' addresses, which the node writes
+			continue
 		case kind == "fleet-assignment":
 			path = model.MustPath("/fleet/canary")
 		case kind == controller.KindUser:

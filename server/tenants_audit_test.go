@@ -81,12 +81,7 @@ func TestTenantAuditLogFollowsItsHome(t *testing.T) {
 	acme := c.addTenant("acme")
 	c.ok(acme.token, "create "+acme.home+"/devices/before simulator")
 
-	c.addWorker("w2")
-	tenant, _ := c.Tree().Lookup(model.MustPath(acme.own))
-	set := store.Set{Target: controller.Target(&tenant), Settings: []store.Setting{{Name: "worker", Value: model.String("w2")}}}
-	if _, err := c.commits.Do(t.Context(), store.Commit{Changes: []store.Change{set}}); err != nil {
-		t.Fatal(err)
-	}
+	c.move(acme, c.addWorker("w2"))
 	const home = "/workers/w2/tenants/acme"
 	c.until(home+"/alerts/device-down:enabled", "true")
 	c.ok(c.token, "create "+home+"/devices/after simulator")

@@ -52,7 +52,7 @@ var notConnecting = []string{
 	"check-override", "alert", "dashboard", "site-plan", "folder", "logo", "maintenance", "meter-change", "meter-type", "plant", "price-list", "rota", "route", "simulator",
 	"status-page", "status-notice",
 	"incident-policy", "procedure", "model",
-	"tenant-probe",                                                                       // it is dialled
+	"tenant-probe", "tenant-invitation", // they are dialled
 	"table", "alert-report", "availability-report", "consumption-report", "query-report", // they mail through a channel
 }
 

@@ -53,7 +53,7 @@ func aimsAt(path, own, alert string) []aim {
 	}
 	other := maps.Clone(plain)
 	maps.Copy(other, aim{
-		"saved": path, "id": queuedRequest, "log": "alert", "by": "path", "address": path + ":state", "function": "list", "addresses": []string{path + ":setpoint"},
+		"tenant": "globex", "saved": path, "id": queuedRequest, "log": "alert", "by": "path", "address": path + ":state", "function": "list", "addresses": []string{path + ":setpoint"},
 		"query": "count by (path) ({__name__=~\".+\"})", "start": now.Add(-time.Hour).Unix(), "end": now.Add(2 * time.Hour).Unix(),
 	})
 	inward := maps.Clone(plain)

@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"regexp"
@@ -12,6 +13,7 @@ import (
 	"banyan/internal/testing/needs"
 	"banyan/model"
 	"banyan/server/internal/core/config"
+	"banyan/server/internal/core/controller"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -26,6 +28,16 @@ func (r *running) afterReload() *running {
 	r.t.Helper()
 	r.eventually(func() string { return r.cfg.Name + " to reload" }, r.reloading.Load)
 	return runNodeWith(r.t, r.dir, r.password, func(cfg *config.Config) { cfg.Name, cfg.Console = r.cfg.Name, http.NotFoundHandler() })
+}
+
+// move moves a tenant from w1 to a worker, and returns both as they run afterwards.
+func (c *cloud) move(moved tenant, to *running, arguments ...string) (source, target *running) {
+	c.t.Helper()
+	c.ok(c.token, "call "+moved.own+":move", append(arguments, "worker="+to.cfg.Name, "same_addresses=true")...)
+	source, target = c.worker.afterReload(), to.afterReload()
+	c.until(moved.own+":worker", to.cfg.Name)
+	c.until(moved.own+":moving_to", "")
+	return source, target
 }
 
 var anyID = regexp.MustCompile(`[0-9a-f]{64}(/\d+-[0-9a-f]{16}/\d+)?`)
@@ -47,6 +59,9 @@ func (r *running) settingsBelow(tenant string) (lines []string) {
 			if s.Secret {
 				value, _ = r.store.Secret(r.t.Context(), c.ID, s.Name)
 			}
+			if s.Name == "contacts_version" { // the front node sends them again
+				continue
+			}
 			line += " " + s.Name + "=" + value.String()
 		}
 		lines = append(lines, anyID.ReplaceAllString(line, "ID"))
@@ -67,14 +82,8 @@ func TestTenantMovesWithEveryFeature(t *testing.T) {
 	c.plantFeatures(globex)
 	c.until("/tenants/globex:state", "ok")
 	before := c.worker.settingsBelow(globex.own)
-	target := c.addWorker("w2")
 
-	c.ok(c.token, "call /tenants/globex:move", "worker=w2", "same_addresses=true")
-	source := c.worker.afterReload()
-	target = target.afterReload()
-	c.until("/tenants/globex:moving_to", "")
-	c.until("/tenants/globex:worker", "w2")
-
+	source, target := c.move(globex, c.addWorker("w2"))
 	after := target.settingsBelow(globex.own)
 	for _, line := range before {
 		if !slices.Contains(after, line) {
@@ -90,4 +99,50 @@ func TestTenantMovesWithEveryFeature(t *testing.T) {
 	if err != nil || len(before) < 20 {
 		t.Errorf("%d contexts were compared: %v", len(before), err)
 	}
+}
+
+// TestTenantMoveKeepsWhatLiesOutsideItsHome covers what the front node and the old worker have for a tenant.
+func TestTenantMoveKeepsWhatLiesOutsideItsHome(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	c := startCloud(t, true)
+	acme, globex := c.addTenant("acme", "allow_status_page=true"), c.addTenant("globex")
+	second := c.addWorker("w2")
+	c.ok(acme.token, "create "+acme.home+"/devices/pump simulator")
+	c.ok(acme.token, "create /tenants/acme/status-page status-page", serviceRows("Pump,"+acme.home+"/devices/pump"))
+	c.ok(acme.token, "call /tenants/acme/status-page:publish")
+	c.ok(acme.token, "create "+acme.home+"/rotas/ops rota", "users=acme.admin")
+	var feed struct{ Link string }
+	if _, issued := c.post("/v1/rota-feed?path="+acme.home+"/rotas/ops", acme.token, "{}"); json.Unmarshal(issued, &feed) != nil || feed.Link == "" {
+		t.Fatalf("no calendar link: %s", issued)
+	}
+
+	const from, until = "from=2090-01-01T00:00:00Z", "until=2091-01-01T00:00:00Z"
+	for name, paths := range map[string]string{"own": acme.own + "/devices", "both": acme.own + "," + globex.own, "other": acme.own + "/sites", "all": "/tenants"} {
+		c.ok(c.token, "create /workers/w1/maintenance/"+name+" maintenance", "paths="+paths, from, until)
+	}
+	c.ok(c.token, "create /workers/w2/maintenance/both maintenance", "paths=/devices", from, until)
+	c.ok(c.token, "create /workers/w2/maintenance/other maintenance", "paths=/devices", from, "until=2092-01-01T00:00:00Z")
+	c.worker.ok(c.worker.token, "create /maintenance/local maintenance", "paths="+acme.own, from, until)
+	c.refuses("do not move with it: [/maintenance/local]", c.token, "call /tenants/acme:move", "worker=w2")
+
+	source, target := c.move(acme, second, "force=true")
+	windows := func(r *running) string {
+		var all []string
+		for _, w := range controller.DirectlyBelow(r.Tree(), model.MustPath("/maintenance")) {
+			name, _, _ := strings.Cut(w.Path.Base(), "-")
+			all = append(all, name+"="+w.SettingNamed("paths").Text())
+		}
+		return strings.Join(slices.Sorted(slices.Values(all)), " ")
+	}
+	if got := windows(source); got != "all=/tenants both=/tenants/globex local=/tenants/acme" {
+		t.Errorf("the source has the windows %s", got)
+	}
+	if got := windows(target); got != "both=/devices,/tenants/acme moved=/tenants/acme/sites other=/devices own=/tenants/acme/devices" {
+		t.Errorf("the target has the windows %s", got)
+	}
+	c.until("/workers/w2/maintenance/own:reach", "all")
+	c.until("/tenants/acme/status-page:problem", "")
+	c.pageShows("/status/tenants/acme", "All services are operational", "% uptime")
+	expectWords(t, c.visit("GET", c.url()+feed.Link), "BEGIN:VCALENDAR")
 }

@@ -97,7 +97,7 @@ var _ = inTenants("template", tenantFeature{try: func(t *testing.T, c *cloud) {
 var _ = inTenants("invitations", tenantFeature{
 	kinds: []string{"tenant-invitation"},
 	plant: func(c *cloud, victim tenant) []string {
-		path := victim.home + "/invitations/" + strings.ToLower(secretWord)
+		path := victim.home + "/invitations/shops"
 		c.ok(victim.token, "create "+path+" tenant-invitation")
 		return []string{path}
 	},

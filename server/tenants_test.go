@@ -339,7 +339,7 @@ func TestTenantPlacement(t *testing.T) {
 		c.until("/workers/"+want[2]+"/tenants/"+want[0]+":max_devices", want[1])
 	}
 	c.refuses("there is no worker", c.token, "create /tenants/d tenant", "worker=w3")
-	c.refuses("cannot move", c.token, "set /tenants/a:worker", "w2")
+	c.refuses("changes only with a move", c.token, "set /tenants/a:worker", "w2")
 	c.refuses("use /workers/w1/tenants/a", c.token, "create /tenants/a/devices/x simulator")
 	c.refuses("this node has no tenant lost", c.token, "create /workers/w1/tenants/lost/routes/x folder")
 	c.refuses("lower-case", c.token, "create /tenants/a.b tenant")

@@ -282,6 +282,31 @@ func TestHeavyOfflineProbeFollowsItsTenantLater(t *testing.T) {
 	})
 }
 
+func TestHeavyWaitingProbeFollowsItsTenant(t *testing.T) {
+	needs.Time(t)
+	t.Parallel()
+	inNetworkOf(t, cloudOfTwo, func(n *alertNetwork) {
+		n.create("front", "/tenants/acme", "tenant", "worker=w1")
+		time.Sleep(5 * time.Second)
+		n.create("front", acmeAtW1+"/invitations/shops", "tenant-invitation")
+		n.mustCall("plant", "/links:join", "token="+n.mustCall("front", acmeAtW1+"/invitations/shops:invite", "uses=5")["token"])
+		time.Sleep(time.Minute)
+		_, err := n.tryCall("front", "/tenants/acme:move", "worker=w2")
+		n.contains("the refusal", fmt.Sprint(err), "plant: it waits for approval")
+
+		n.mustCall("front", "/tenants/acme:move", "worker=w2", "force=true")
+		n.awaitSettled()
+		time.Sleep(10 * time.Minute)
+		n.signOut("front")
+		n.same("the probe's state", n.get("front", acmeAtW2+"/probes/plant:state"), any("waiting"))
+		n.same("whether it is mounted", n.hasContext("w2", "/tenants/acme/sites/plant/system") || n.hasContext("w1", "/tenants/acme/sites/plant/system"), false)
+		n.mustCall("front", acmeAtW2+"/probes/plant:approve")
+		time.Sleep(10 * time.Minute)
+		n.same("the state once it is approved", n.get("front", acmeAtW2+"/probes/plant:state"), any("up"))
+		n.same("whether the old link is left", n.hasContext("w1", "/links/acme.plant"), false)
+	})
+}
+
 func TestHeavyTenantReturnsIfItsTargetIsLost(t *testing.T) {
 	needs.Time(t)
 	t.Parallel()

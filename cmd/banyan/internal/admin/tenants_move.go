@@ -10,6 +10,7 @@ import (
 	"banyan/internal/backoff"
 	"banyan/internal/rest"
 	"banyan/model"
+	"banyan/proto/apiv1"
 
 	"github.com/spf13/cobra"
 )
@@ -38,7 +39,7 @@ carries the move out, so it goes on if this command is interrupted.`,
 	flags := cmd.Flags()
 	flags.StringVar(&worker, "worker", "", "worker to move it to")
 	flags.BoolVar(&sameAddresses, "same-addresses", false, "confirm that the private addresses on its allow-list are the same equipment at that worker")
-	flags.BoolVar(&force, "force", false, "begin although a probe has not shown that it reaches that worker, or give up an unreachable target")
+	flags.BoolVar(&force, "force", false, "begin although a probe has not shown that it reaches that worker or the old one has settings for the tenant, or give up an unreachable target")
 	flags.BoolVar(&dryRun, "dry-run", false, "only check the move, and list the settings that would change")
 	flags.BoolVar(&noWait, "no-wait", false, "return once the move has begun")
 	flags.BoolVar(&cancel, "cancel", false, "end a move before the other worker starts the tenant")
@@ -68,7 +69,7 @@ carries the move out, so it goes on if this command is interrupted.`,
 		if dryRun {
 			summary = tenant.Base() + " can move to " + worker + "; nothing was changed"
 		} else if !noWait {
-			if done.Home, err = awaitMove(ctx, c, client, tenant, worker); err != nil {
+			if done.Home, err = awaitMove(cmd.Context(), c, client, tenant, worker); err != nil {
 				return err
 			}
 			summary = tenant.Base() + " is at " + done.Home
@@ -81,10 +82,10 @@ carries the move out, so it goes on if this command is interrupted.`,
 }
 
 // awaitMove reports the steps of a move until it has ended, and returns the tenant's home. It fails if the
-// tenant is then not on the worker, unless that is empty.
+// tenant is then not on the worker, unless that is empty. The timeout applies to each request.
 func awaitMove(ctx context.Context, c *cli.Invocation, client *cli.Client, tenant model.Path, worker string) (home string, err error) {
 	for reported := ""; backoff.Sleep(ctx, movePoll); {
-		info, err := client.Describe(ctx, tenant)
+		info, err := cli.AskPage(ctx, client, "get", model.Address{Path: tenant}, client.Trees.Describe, &apiv1.DescribeRequest{Path: tenant.String()})
 		if kind := model.KindOf(err); kind == model.KindUnavailable || kind == model.KindTimeout { // the front node goes on when it is back
 			continue
 		}

@@ -97,7 +97,7 @@ func systemAddress(function string) model.Address {
 
 // call applies the timeout to one request, because an upload has many.
 func (u *fleetUpgrade) call(ctx context.Context, function string, pairs ...string) (result func(name string) string, err error) {
-	ctx, stop := u.client.Bound(ctx)
+	ctx, stop := u.RestartTimeout(ctx, u.client)
 	defer stop()
 	answer, err := u.client.Call(ctx, systemAddress(function), cli.Named{Texts: cli.Texts(pairs...)})
 	return func(name string) string { return cli.Result(answer, name) }, err

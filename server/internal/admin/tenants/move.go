@@ -3,6 +3,7 @@ package tenants
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -36,7 +37,7 @@ var moveFunctions = []model.Function{
 		Parameters: []model.Field{
 			text(isolation.SettingWorker, false, "The worker to move it to."),
 			flag(parameterSameAddresses, "Confirms that the private addresses on its allow-list are the same equipment at that worker."),
-			flag("force", "Begin although a probe has not shown that it reaches that worker, or give up an unreachable worker that was told to start the tenant."),
+			flag("force", "Begin although a probe has not shown that it reaches that worker or the old one has settings for the tenant, or give up an unreachable worker that was told to start the tenant."),
 			flag("dry_run", "Only check it, and report."),
 		},
 		Results: []model.Field{{Name: "references", Type: model.TypeTable, Description: "This node's settings that name the tenant's home, and what happens to them."}}},
@@ -132,6 +133,12 @@ func (s *Service) checkMove(ctx context.Context, tenant *tree.Context, m *move, 
 		return err
 	}
 	if !given["force"].Bool() {
+		if len(source.Paths) > 0 {
+			return &model.Error{
+				Kind: model.KindConflict, Name: "force", Remedy: "create the same on " + m.To + " if you need it there, and use --force",
+				Detail: "settings of " + m.From + " name the tenant, and do not move with it: " + controller.Clip(fmt.Sprint(source.Paths), 500),
+			}
+		}
 		if err := s.checkProbes(ctx, m, target.Destination); err != nil {
 			return err
 		}

@@ -282,6 +282,9 @@ func (s *Service) awaitArrival(ctx context.Context, m *move) error {
 	}
 
 	home := isolation.Home(tenantPath(m.Name), m.To)
+	if err := s.OnCall.MoveFeeds(ctx, &references.Move{From: isolation.Home(tenantPath(m.Name), m.From), To: home}); err != nil {
+		return err
+	}
 	isAway := func(p transfer.Probe) bool {
 		site := model.MustPath(home.String() + "/" + isolation.FolderSites + "/" + p.Name)
 		_, stale := s.Tree.Staleness(site)
@@ -298,9 +301,6 @@ func (s *Service) awaitArrival(ctx context.Context, m *move) error {
 func (s *Service) verify(ctx context.Context, m *move) error {
 	s.AtStep("move verifying")
 	homes := &references.Move{From: isolation.Home(tenantPath(m.Name), m.From), To: isolation.Home(tenantPath(m.Name), m.To)}
-	if err := s.OnCall.MoveFeeds(ctx, homes); err != nil {
-		return err
-	}
 	if _, err := s.copyPast(ctx, m, transfer.Cursor{Stream: transfer.StreamHistory}); err != nil {
 		return err
 	}

@@ -91,7 +91,7 @@ func (s *Service) MoveFeeds(ctx context.Context, homes *references.Move) error {
 		var f feed
 		_ = json.Unmarshal(value, &f) // a damaged one has no path
 		path, moves := homes.NewPath(f.Path)
-		if c, there := s.cfg.Tree.Lookup(path); moves && there {
+		if c, there := s.cfg.Tree.Lookup(path); moves && there && f.Rota != c.ID {
 			f.Path, f.Rota = path, c.ID
 			moved, _ := json.Marshal(f) // it was just decoded
 			changes = append(changes, store.PutRecord{Space: feedSpace, Key: key, Value: moved})

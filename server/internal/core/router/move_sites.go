@@ -9,15 +9,26 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/references"
+	"banyan/server/internal/core/runas"
 	"banyan/store"
 )
 
-// FollowWith is Follow, but commits further changes with the settings, so that all or none are made.
+// FollowWith is Follow, but commits further changes with the settings, so that all or none are made. With
+// rights, those of the authors of definitions follow too.
 func (r *Router) FollowWith(ctx context.Context, who access.Principal, moved *references.Move, rights bool, with []store.Change) error {
 	b := r.newMoveBatch(who, moved, rights, false)
 	f := b.rewriteReferences(ctx)
+	var ofAuthors []store.Change
+	if rights {
+		saved, err := r.authors.MoveSaved(ctx, b.ofRights())
+		if err != nil {
+			return err
+		}
+		ofAuthors = slices.Concat(saved, runas.MoveScopes(r.tree, b.ofRights()))
+		r.authors.FollowMove(ctx, runas.Move{Rewrite: moved.Rewrite, KeepsOld: true}) // it is not part of the commit, which may fail
+	}
 	cancel := f.anticipate()
-	if err := r.commitDetached(ctx, store.Commit{Changes: slices.Concat(f.changes, with), Conditions: b.q.Relied}); err != nil {
+	if err := r.commitDetached(ctx, store.Commit{Changes: slices.Concat(f.changes, ofAuthors, with), Conditions: b.q.Relied}); err != nil {
 		cancel()
 		return err
 	}

@@ -2,10 +2,14 @@ package runas
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/core/controller"
+	"banyan/store"
+	"banyan/tree"
 )
 
 // Move is a change of paths, which the rights that are kept here follow. They then go on granting and
@@ -22,6 +26,23 @@ func (r *Remote) FollowMove(ctx context.Context, m Move) {
 	if err := r.Accounts.followMove(ctx, m); err != nil {
 		r.cfg.Log.Warn("kept rights have followed a move, but could not be stored", "error", err)
 	}
+}
+
+// MoveScopes returns the changes with which the scopes that own definitions were saved with follow a move.
+// A tenant's user, for one, is confined to its home by a scope.
+func MoveScopes(t controller.View, m Move) (changes []store.Change) {
+	t.Walk(model.Root, nil, func(c *tree.Context) bool {
+		var s stored
+		if !controller.Own(c) || json.Unmarshal([]byte(c.SettingNamed(SettingPrincipal).Text()), &s) != nil {
+			return true
+		}
+		if moved := m.rules(s.Rules); !slices.EqualFunc(moved, s.Rules, sameRule) {
+			s.Rules = moved
+			changes = append(changes, store.Set{Target: controller.Target(c), Settings: []store.Setting{{Name: SettingPrincipal, Value: model.String(s.encode())}}})
+		}
+		return true
+	})
+	return changes
 }
 
 func (a *Accounts) followMove(ctx context.Context, m Move) error {

@@ -11,6 +11,7 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -66,6 +67,9 @@ func recordDeviceIDs(p *controller.Proposal) {
 // locate returns the device of a row wherever it is now, if the author may read it there.
 func (s *Service) locate(ids deviceIDs, rights *access.Decider, author access.Principal, row model.Path) (tree.Context, bool) {
 	id, known := ids[rowKey(row)]
+	if now, moving := isolation.Moving(s.cfg.Tree, row); moving { // its device gets a new ID
+		return findDevice(s.cfg.Tree, rights, author, now)
+	}
 	if !known { // a move or a handover through this node has just rewritten the row
 		return findDevice(s.cfg.Tree, rights, author, row)
 	}

@@ -182,7 +182,11 @@ func (w *Worker) adaptContexts(creations []store.Change, a *arrival, t *translat
 		if create.Path.Parent() == controller.LinksPath {
 			changes = append(changes, w.linkRemoval(create.Path.Base())...)
 		}
-		changes = append(changes, create)
+		if create.Schema == w.cfg.Kinds[access.KindMaintenance].Schema.Hash && !isolation.Root.Contains(create.Path) {
+			changes = append(changes, w.placeWindow(create))
+		} else {
+			changes = append(changes, create)
+		}
 	}
 	return changes
 }

@@ -37,6 +37,7 @@ func partKey(tenant string, part int) string { return fmt.Sprintf("%s part %06d"
 type departure struct {
 	Facts
 	To      string `json:"to"`                // the name of the target
+	Link    string `json:"link"`              // to the front node
 	Parts   int    `json:"parts,omitempty"`   // of its parcel; 0 until it has stopped
 	Problem string `json:"problem,omitempty"` // why it has not
 }
@@ -83,7 +84,8 @@ func (w *Worker) inspect(ctx context.Context, s *step) (Response, error) {
 	if err == nil && !stopped {
 		err = w.checkLeaving(ctx, s, facts.Probes)
 	}
-	return Response{Facts: facts}, err
+	_, mentions := w.mentionsOf(s.path, s.link)
+	return Response{Facts: facts, Paths: mentions}, err
 }
 
 // checkLeaving refuses a tenant of which something would stop working at another worker.
@@ -126,7 +128,7 @@ func (w *Worker) stop(ctx context.Context, s *step) (Response, error) {
 	if queued := len(w.cfg.Router.Ledger.OpenFor(s.path)); queued > 0 {
 		return Response{}, model.Errorf(model.KindConflict, "%d requests for its probes are queued at %s", queued, w.cfg.Name)
 	}
-	if err := w.commit(ctx, put(departureSpace, s.Tenant, departure{Facts: inspected.Facts, To: s.To.Successor.Name})); err != nil {
+	if err := w.commit(ctx, put(departureSpace, s.Tenant, departure{Facts: inspected.Facts, To: s.To.Successor.Name, Link: s.link})); err != nil {
 		return Response{}, err
 	}
 	w.due[s.Tenant] = true
@@ -148,7 +150,8 @@ func (w *Worker) depart(ctx context.Context, name string, d *departure) (err err
 	if d.Facts, _, err = w.factsOf(ctx, &step{Request: Request{Tenant: name}, path: tenant}); err != nil {
 		return err
 	}
-	p, records, err := w.pack(ctx, tenant, d.Probes)
+	windows, _ := w.mentionsOf(tenant, d.Link)
+	p, records, err := w.pack(ctx, tenant, d.Probes, windows)
 	if err != nil {
 		return err
 	}
@@ -170,6 +173,9 @@ func (w *Worker) depart(ctx context.Context, name string, d *departure) (err err
 		put(departureSpace, name, departure{Facts: d.Facts, To: d.To, Parts: len(parts)}), auditRow(tenant, "to "+d.To),
 		store.Remove{Target: store.ByID(d.ID), Below: true},
 	}
+	for i := range windows {
+		changes = append(changes, windows[i].departure())
+	}
 	if len(d.Probes) > 0 { // their contexts go without tombstones
 		changes = append(changes, store.Trim{Horizon: w.cfg.Tree.ChangeHead() + 2})
 	}
@@ -177,7 +183,7 @@ func (w *Worker) depart(ctx context.Context, name string, d *departure) (err err
 		mount, _ := controller.MountsPath.Child(probe.Link) // it is the base of a path
 		changes = append(changes, store.Remove{Target: store.At(mount)})
 		if link, _, joined := w.cfg.Links.Provider(probe.Link); joined {
-			changes = append(changes, store.Set{Target: store.ByID(link.ID), Settings: []store.Setting{{Name: links.SettingMovedTo, Value: model.String(d.To)}}})
+			changes = append(changes, store.Set{Target: store.ByID(link.ID), Settings: leftBehind(&link, d.To)})
 		} else if !link.ID.IsZero() { // its token names this node
 			changes = append(changes, store.Remove{Target: store.ByID(link.ID)})
 		}
@@ -192,6 +198,16 @@ func (w *Worker) depart(ctx context.Context, name string, d *departure) (err err
 	}
 	w.noteFailure(name, w.commit(ctx, changes...)) // modules delete the records of contexts that are gone
 	return nil
+}
+
+// leftBehind returns the settings of a probe's link whose tenant has left. A probe that waits for approval must
+// be able to connect, to be redirected: the link has no mount and no export, and the probe waits at the target.
+func leftBehind(link *tree.Context, to string) []store.Setting {
+	settings := []store.Setting{{Name: links.SettingMovedTo, Value: model.String(to)}}
+	if links.ApprovalOf(link) == links.ApprovalWaiting {
+		settings = append(settings, store.Setting{Name: "enabled"}, store.Setting{Name: links.SettingApproval, Value: model.String(links.ApprovalAutomatic)})
+	}
+	return settings
 }
 
 func auditRow(tenant model.Path, what string) store.Audit {

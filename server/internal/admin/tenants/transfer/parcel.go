@@ -45,8 +45,11 @@ func (w *Worker) ownContexts(tenant model.Path, probes []Probe) (all []tree.Cont
 }
 
 // pack reads a tenant. It also returns the records that belong to the tenant alone.
-func (w *Worker) pack(ctx context.Context, tenant model.Path, probes []Probe) (p *parcel, exclusive []store.PutRecord, err error) {
+func (w *Worker) pack(ctx context.Context, tenant model.Path, probes []Probe, windows []window) (p *parcel, exclusive []store.PutRecord, err error) {
 	contexts := w.ownContexts(tenant, probes)
+	for i := range windows {
+		contexts = append(contexts, windows[i].leaving())
+	}
 	changes, err := w.creations(ctx, contexts)
 	if err != nil {
 		return nil, nil, err
@@ -63,7 +66,7 @@ func (w *Worker) pack(ctx context.Context, tenant model.Path, probes []Probe) (p
 	ids := map[string]bool{}
 	authors := map[string]store.PutRecord{}
 	for i := range contexts {
-		ids[contexts[i].ID.String()] = true
+		ids[contexts[i].ID.String()] = i < len(contexts)-len(windows) // a part of a window may stay
 		if record, found := w.cfg.Authors.RecordOf(contexts[i].SettingNamed(runas.SettingPrincipal).Text()); found {
 			authors[record.Key] = record
 		}

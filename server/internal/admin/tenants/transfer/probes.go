@@ -31,7 +31,9 @@ func (w *Worker) checkProbes(ctx context.Context, s *step) (Response, error) {
 			err := w.cfg.Links.CheckRedirect(ctx, probe.Link, s.To.Successor)
 			mu.Lock()
 			defer mu.Unlock()
-			if model.KindOf(err) == model.KindNotFound {
+			if link, _ := w.cfg.Links.LinkNamed(probe.Link); links.ApprovalOf(&link) == links.ApprovalWaiting {
+				problems[probe.Name] = "it waits for approval"
+			} else if model.KindOf(err) == model.KindNotFound {
 				problems[probe.Name] = "its release is too old to follow"
 			} else if err != nil {
 				problems[probe.Name] = controller.Clip(router.ReasonOf(err), 200)

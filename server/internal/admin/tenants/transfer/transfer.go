@@ -30,7 +30,7 @@ type Op string
 
 // The steps at the source, which has the tenant.
 const (
-	OpInspect     Op = "inspect"      // returns Facts, or why the tenant cannot leave
+	OpInspect     Op = "inspect"      // returns Facts and the Paths of what names it and stays, or why it cannot leave
 	OpCheckProbes Op = "check probes" // returns the Problems of the probes that could not follow to To
 	OpRead        Op = "read"         // returns the Page of the tenant's past at Cursor
 	OpStop        Op = "stop"         // stops the tenant and packs it; Done once it has, with the number of Parts
