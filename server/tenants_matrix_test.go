@@ -119,6 +119,9 @@ func (r *running) waysIn() map[string]func(aim) probe {
 			if pattern == "GET /v1/report" { // it refuses parameters that it does not know
 				names = []string{"saved", "type", "paths", "variables"}
 			}
+			if pattern == "GET /v1/tenant-export" {
+				names = []string{"tenant"}
+			}
 			p := a.route(pattern, names)
 			if p.method == http.MethodPost {
 				p.body = cmp.Or(routeBodies[pattern], "{}")
