@@ -359,7 +359,7 @@ func TestWebSocketBelowAPath(t *testing.T) {
 		if conn.peer.Address != hqAddress+"/banyan" {
 			t.Errorf("it is connected at %s", conn.peer.Address)
 		}
-		if found := w.probe.hub.probe(t.Context(), l, l.addresses()); len(found) != 1 || found[0].Address != conn.peer.Address {
+		if found := w.probe.hub.probe(t.Context(), l.plan(l.addresses()), l.pkiConfig()); len(found) != 1 || found[0].Address != conn.peer.Address {
 			t.Errorf("the diagnosis finds %+v", found)
 		}
 
@@ -485,7 +485,7 @@ func TestCauseIsNamed(t *testing.T) {
 				w.boxes[hqAddress] = []box{c.box(w)}
 				l := w.link(true, hqAddress)
 				_, dialling := l.dial(t.Context())
-				diagnosis := w.probe.hub.probe(t.Context(), l, l.addresses())[0].Wrong
+				diagnosis := w.probe.hub.probe(t.Context(), l.plan(l.addresses()), l.pkiConfig())[0].Wrong
 				for _, text := range c.says {
 					if !strings.Contains(fmt.Sprint(dialling), text) || !strings.Contains(fmt.Sprint(diagnosis), text) {
 						t.Errorf("%q is missing in\n%v\nor in\n%v", text, dialling, diagnosis)
