@@ -36,7 +36,7 @@ type History interface {
 	Trim(ctx context.Context, below model.Path, limit int64) (int64, error)
 	// Forget deletes all history below a path. It has to be called again until it is done.
 	Forget(ctx context.Context, below model.Path) (done bool, err error)
-	// MoveCopies moves what was copied from a peer to another path.
+	// MoveCopies moves what was copied from a peer, or from any if that is zero, to another path.
 	MoveCopies(ctx context.Context, peer model.NodeID, move *references.Move) error
 }
 

@@ -306,7 +306,7 @@ func (s *Service) verify(ctx context.Context, m *move) error {
 	}
 	_, source, _ := s.Enrolment.Provider(s.linkOf(m.From))
 	if m.From != m.To {
-		if err := s.History.MoveCopies(ctx, source, homes); err != nil {
+		if err := s.History.MoveCopies(ctx, model.NodeID{}, homes); err != nil { // earlier workers have sent some
 			return err
 		}
 	}

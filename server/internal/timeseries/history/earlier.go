@@ -80,8 +80,12 @@ func (r *resolver) earlierSources(ctx context.Context, current *source, from int
 		orphans, err = r.listOrphans(ctx)
 	}
 	_, isApart := subjects.KeptApart(r.cfg.Tree, current.key.Path)
+	found = append(found, r.beforeMoves(ctx, orphans, current.key, isApart)...)
 	for _, o := range orphans.at(current.key.Address) {
 		key := archive.KeyOf(o.Context, o.Variable)
+		if slices.ContainsFunc(found, func(s source) bool { return s.key == key }) {
+			continue
+		}
 		fits := key.Kind == current.key.Kind && codec.Continues(key.Type, current.key.Type) && key.Context != current.key.Context
 		isOfAnother := isApart || r.leftBy(ctx, key.Context, key.Address) != nil
 		if fits && from <= o.Until && !isOfAnother && !r.isHandedOver(r.who, key.Context, o.Variable) {

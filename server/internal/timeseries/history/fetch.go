@@ -188,6 +188,8 @@ type source struct {
 	removed bool
 	orphan  bool  // only this node's copy has it
 	until   int64 // for a predecessor, the time from which points belong to another device
+	// continued is set for an orphan whose owner may have recorded more than was copied.
+	continued bool
 }
 
 // readSources reads own series from the archive, and concurrently asks the mounts for the others. The
@@ -225,7 +227,7 @@ func (h *History) readSources(ctx context.Context, who access.Principal, q *Requ
 	for i, s := range wanted {
 		out[i].Metric = isSeries(s.key.Kind)
 		out[i].Removed = s.removed
-		if s.orphan {
+		if s.orphan && !s.continued {
 			endOrphan(&out[i])
 		}
 	}

@@ -27,6 +27,10 @@ type orphanList struct {
 	series  []Removed    // by address, the latest first
 	unasked []model.Path // mounts whose provider has yet to confirm their orphans
 	due     time.Time
+
+	// Of tenants: the result of tenantOwners, and of formerCopies.
+	owners map[string]uint64
+	former map[string][]archive.Ended
 }
 
 // at returns the orphans that were at an address.
@@ -124,7 +128,10 @@ func (h *History) findOrphans(ctx context.Context, old *orphanList) (*orphanList
 		}
 	}
 
-	list := &orphanList{due: time.Now().Add(relistOwnAfter)}
+	list := &orphanList{due: time.Now().Add(relistOwnAfter), owners: owners}
+	if list.former, err = h.formerCopies(ctx); err != nil {
+		return nil, err
+	}
 	keys = unlinked
 	for m, candidates := range byMount {
 		confirmed, err := h.confirmOrphans(ctx, m, candidates)

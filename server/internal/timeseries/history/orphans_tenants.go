@@ -1,7 +1,9 @@
 package history
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -10,6 +12,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/timeseries/history/archive"
+	"banyan/server/internal/timeseries/history/archive/codec"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -71,6 +74,54 @@ func (h *History) isOfFormerTenant(key archive.Key, lowest map[string]uint64) bo
 	tenant, there := h.tenantAt(key.Path)
 	first, noted := lowest[ownerKey(tenant, key.Context)]
 	return !there || !noted || key.Context.Number < first
+}
+
+// placeInTenant is the same for the addresses that a variable has on each worker.
+func placeInTenant(at model.Address) string { return isolation.WithoutWorker(at.Path) + ":" + at.Name }
+
+// formerCopies returns the copies in tenants on workers that get no more samples, by placeInTenant, the latest
+// first. A move ends all of a tenant's: another peer sends the new ones, and its own devices get new IDs.
+func (h *History) formerCopies(ctx context.Context) (map[string][]archive.Ended, error) {
+	keys, err := h.archive.CopiesWhere(ctx, []model.Path{model.Root}, func(key archive.Key) bool {
+		if !inRemoteTenant(key.Path) || isolation.WithoutWorker(key.Path) == key.Path.String() {
+			return false
+		}
+		c, _ := h.cfg.Tree.Lookup(cmp.Or(h.cfg.Tree.ByID(key.Context)...))
+		return len(c.Route) == 0 || c.Route[0].Node.String() != key.Via || c.Path != key.Path // its buffer stays at the old path
+	})
+	if err != nil {
+		return nil, err
+	}
+	ended, err := h.archive.Ended(ctx, keys)
+	slices.SortFunc(ended, func(a, b archive.Ended) int { return cmp.Compare(b.Until, a.Until) })
+
+	byPlace := map[string][]archive.Ended{}
+	for _, e := range ended {
+		path := cmp.Or(cmp.Or(h.cfg.Tree.ByID(e.Key.Context)...), e.Key.Path)
+		place := placeInTenant(model.Address{Path: path, Name: e.Key.Name})
+		byPlace[place] = append(byPlace[place], e)
+	}
+	return byPlace, err
+}
+
+// beforeMoves returns the copies that a variable had while its tenant was on other workers, or earlier on this one.
+func (r *resolver) beforeMoves(ctx context.Context, list *orphanList, current archive.Key, isApart bool) (found []source) {
+	if len(list.former) == 0 {
+		return nil
+	}
+	for _, e := range list.former[placeInTenant(current.Address)] {
+		old, here := e.Key, e.Key
+		here.Path = current.Path
+		fits := old.Kind == current.Kind && codec.Continues(old.Type, current.Type) && old != current
+		isOfReplacedProbe := old.Path == current.Path && old.Via == current.Via && old.Context.Node != current.Context.Node // an orphan, if confirmed
+		_, isHandedOver := r.handovers.index.Load().heirs[old.Context]
+		isOfAnother := old.Context != current.Context && (isApart || isOfReplacedProbe || r.isOfFormerTenant(here, list.owners) ||
+			r.leftBy(ctx, old.Context, current.Address) != nil || isHandedOver)
+		if fits && !isOfAnother && !r.isWithheld(old) {
+			found = append(found, source{key: old, unit: e.Unit, orphan: true, continued: true})
+		}
+	}
+	return found
 }
 
 // runTenantOwners keeps spaceTenantOwners up to date, while this node copies history.

@@ -102,7 +102,7 @@ func (h *History) beforeRerouting(ctx context.Context, current *source) (found [
 	return found
 }
 
-// MoveCopies moves what was copied from a peer below one path to another, where a successor continues it.
+// MoveCopies moves what was copied below one path to another, where a successor continues it. A zero peer is any.
 func (h *History) MoveCopies(ctx context.Context, peer model.NodeID, move *references.Move) error {
 	h.copyPaths.mu.Lock()
 	defer h.copyPaths.mu.Unlock()

@@ -12,12 +12,12 @@ import (
 
 // Copies lists the copies at and below a path.
 func (a *Archive) Copies(ctx context.Context, below model.Path) ([]Key, error) {
-	return a.copiesWhere(ctx, []model.Path{below}, func(key Key) bool { return below.Contains(key.Path) })
+	return a.CopiesWhere(ctx, []model.Path{below}, func(key Key) bool { return below.Contains(key.Path) })
 }
 
-// copiesWhere lists the copies that are in memory, or stored at and below some paths, each at its
+// CopiesWhere lists the copies that are in memory, or stored at and below some paths, each at its
 // latest path.
-func (a *Archive) copiesWhere(ctx context.Context, below []model.Path, wanted func(Key) bool) ([]Key, error) {
+func (a *Archive) CopiesWhere(ctx context.Context, below []model.Path, wanted func(Key) bool) ([]Key, error) {
 	if err := a.withReader(ctx, func(*disk.DB) error { return nil }); err != nil { // loads the journal
 		return nil, err
 	}
@@ -42,8 +42,8 @@ func (a *Archive) copiesWhere(ctx context.Context, below []model.Path, wanted fu
 	return slices.Collect(maps.Values(found)), nil
 }
 
-// MoveCopies moves the copies that came from a peer to the new path of their mount. New points also
-// move a copy, but none arrive from a site that is down or from a device that was removed.
+// MoveCopies moves the copies that came from a peer, or from any if that is zero, to the new path of their mount.
+// New points also move a copy, but none arrive from a site that is down or from a device that was removed.
 func (a *Archive) MoveCopies(ctx context.Context, peer model.NodeID, from, to model.Path) error {
 	keys, err := a.Copies(ctx, from)
 	if err != nil {
@@ -55,7 +55,7 @@ func (a *Archive) MoveCopies(ctx context.Context, peer model.NodeID, from, to mo
 		for _, key := range batch {
 			moved := key
 			rest, _ := from.Below(key.Path)
-			if moved.Path, err = to.Join(rest); err != nil || key.Via != peer.String() {
+			if moved.Path, err = to.Join(rest); err != nil || key.Via != peer.String() && peer != (model.NodeID{}) {
 				continue
 			}
 			if !a.moveBuffer(key, moved) {

@@ -19,7 +19,7 @@ const eraseBatch = 100_000
 // UnmountedCopies lists the copies at and below some paths whose variable is not in the tree, each
 // at its latest path, which may be elsewhere.
 func (a *Archive) UnmountedCopies(ctx context.Context, below []model.Path) ([]Key, error) {
-	return a.copiesWhere(ctx, below, func(key Key) bool { return disk.VariableOf(a.cfg.Tree, key) == nil })
+	return a.CopiesWhere(ctx, below, func(key Key) bool { return disk.VariableOf(a.cfg.Tree, key) == nil })
 }
 
 // bufferedCopies returns the keys of the copies in memory, most recently written first. The order
