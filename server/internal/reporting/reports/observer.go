@@ -49,7 +49,7 @@ func (r *run) observe(ctx context.Context, o *observer) error {
 	if err == nil && !o.begun {
 		var later *archive.Result
 		if later, err = r.fetch(ctx, s, until, r.cfg.Now().UnixMilli()+1, 0, 1); err == nil && len(later.Points) > 0 {
-			o.begin(later.Points[0].Time, later.Points[0].IsGap())
+			o.begin(later.Points[0].Time, hidesBeginning(later.Points[0]))
 		}
 	}
 	o.record(end, tally.Unknown)
@@ -59,6 +59,9 @@ func (r *run) observe(ctx context.Context, o *observer) error {
 
 // lacksHistory reports whether earlier history of the series is known to be missing.
 func (s *series) lacksHistory() bool { return s.keptFrom != 0 || s.unrecorded || s.unanswered }
+
+// hidesBeginning reports whether a series may be older than its first point. A loss begins no later than the series did.
+func hidesBeginning(first archive.Point) bool { return first.IsGap() && first.Code != archive.GapLost }
 
 // begin handles the first point. If a series begins during the period, it counts as absent before,
 // unless its earlier history is known to be missing.
@@ -98,7 +101,7 @@ func (o *observer) point(p archive.Point, since int64) (err error) {
 	} else if p.Good() {
 		state, err = o.classify(p.Value(o.series.Type))
 	}
-	o.begin(p.Time, p.IsGap())
+	o.begin(p.Time, hidesBeginning(p))
 	o.record(since, state)
 	return err
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -84,6 +85,7 @@ type formerContexts struct {
 	sources map[string]bool             // the paths whose records may have a Kind
 	unsaved map[string]bool
 	loaded  bool
+	added   additions
 }
 
 // description holds the label and the tags of an existing context. There is one for each scraped
@@ -181,6 +183,7 @@ func (h *History) noteFormer(changed []tree.Context, removed []tree.Tombstone) {
 	for i := 0; i < len(changed) && len(removed) > 0; i++ {
 		moved[changed[i].ID] = true
 	}
+	f.noteAdditions(changed, removed, moved)
 	for _, gone := range removed {
 		isRecorded := gone.Kind == archive.KindReceived || hasPast(gone.Kind) && h.archive.Reaches(gone.Path)
 		if moved[gone.ID] || !isRecorded {
@@ -353,6 +356,8 @@ func (h *History) unsavedFormer(ctx context.Context) (changes []store.Change, er
 		value, _ := json.Marshal(was) // it has only texts and a number
 		changes = append(changes, store.PutRecord{Space: spaceFormer, Key: path, Value: value})
 	}
+	changes = slices.AppendSeq(changes, maps.Values(f.added.unsaved))
+	f.added.unsaved = nil
 	clear(f.unsaved)
 	return changes, nil
 }

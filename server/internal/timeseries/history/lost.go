@@ -26,6 +26,8 @@ type origin struct {
 	// Since is the node's first start or its oldest import, or 1 if an earlier release has recorded before that.
 	Since  int64          `json:"since"`
 	Losses []archive.Loss `json:"losses,omitempty"`
+	// Imported is just before the oldest import, or 0.
+	Imported int64 `json:"imported,omitempty"`
 
 	mu             sync.Mutex // guards all fields, since imports change them too
 	known, unsaved bool
@@ -45,7 +47,10 @@ func (h *History) startOrigin(ctx context.Context) error {
 		h.noteStart(os.IsNotExist(err) || err == nil && info.Size() == 0, h.cfg.Now().UnixMilli())
 		h.saveOrigin(ctx)
 	}
-	return nil
+	if len(h.origin.Losses) == 0 && h.cfg.Cluster == nil {
+		return nil
+	}
+	return h.loadAdditions(ctx)
 }
 
 // runOrigin does the check of startOrigin for the leader of a cluster, which always has a file and
@@ -80,7 +85,7 @@ func (h *History) noteStart(empty bool, at int64) {
 	case !o.known:
 		o.Since, o.unsaved = 1, true
 	case empty && h.archive.RecordsBefore(epoch):
-		loss := archive.Loss{From: o.Since, Until: at, Epoch: epoch, Member: h.cfg.Cluster != nil}
+		loss := archive.Loss{From: o.Since, Until: at, Epoch: epoch, Member: h.cfg.Cluster != nil, Imported: o.Imported}
 		if !loss.Member {
 			o.Losses = o.Losses[max(0, len(o.Losses)-maxEarlierLosses):]
 			h.cfg.Log.Warn("history.db is missing: the time before this start is a gap")
@@ -98,8 +103,9 @@ func (h *History) noteStart(empty bool, at int64) {
 func (h *History) noteImport(ctx context.Context, points []archive.Point) {
 	h.origin.mu.Lock()
 	for _, p := range points {
-		if before := max(1, p.Time-1); before < h.origin.Since { // a gap at its very time would hide it in a copy
-			h.origin.Since, h.origin.unsaved = before, true
+		if before := max(1, p.Time-1); before < h.origin.Imported || h.origin.Imported == 0 { // a gap at its very time would hide it in a copy
+			h.origin.Since = min(h.origin.Since, before)
+			h.origin.Imported, h.origin.unsaved = before, true
 		}
 	}
 	h.origin.mu.Unlock()

@@ -60,6 +60,7 @@ func (h *History) earlierDevice(ctx context.Context, p *controller.Proposal) (st
 	if c, there := h.cfg.Tree.Lookup(p.Path); there { // the same batch removes it
 		was = f.record(c.ID, c.Path)
 	}
+	h.proposeAddition(p, was.ID != "" || !p.Restores.IsZero())
 
 	switch {
 	case was.Identity == "":

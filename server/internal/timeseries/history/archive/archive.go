@@ -103,6 +103,7 @@ type Archive struct {
 	replica     replica
 	settings    atomic.Pointer[Settings]
 	losses      atomic.Pointer[[]Loss]
+	added       atomic.Pointer[map[model.ContextID]int64]
 	lastAlive   atomic.Int64 // until when an earlier run has recorded into the file
 	recorder    recorder
 	budgetState budgetState // state of the disk budget and of retention

@@ -20,6 +20,22 @@ type Loss struct {
 	// Member is set if it was the leader of a cluster that found no history, so another member may
 	// still have it.
 	Member bool `json:"member,omitempty"`
+	// Imported is just before the oldest import, or 0. An import can be older than its device.
+	Imported int64 `json:"imported,omitempty"`
+}
+
+// SetAdded sets when devices were added, by their IDs. They have lost nothing before.
+func (a *Archive) SetAdded(added map[model.ContextID]int64) { a.added.Store(&added) }
+
+// lostFrom returns when a loss begins for the series at a path.
+func (a *Archive) lostFrom(loss Loss, path model.Path) int64 {
+	for added := a.added.Load(); added != nil && !path.IsRoot(); path = path.Parent() {
+		c, _ := a.cfg.Tree.Lookup(path)
+		if at, known := (*added)[c.ID]; known && at < loss.Until { // or else its clock was ahead
+			return max(loss.From, min(at-1, cmp.Or(loss.Imported, at)))
+		}
+	}
+	return loss.From
 }
 
 // SetLosses sets the losses, oldest first. Reads show them as GapLost where a series has no data.
@@ -76,6 +92,7 @@ func (a *Archive) markLost(key Key, r Range, result *Result) {
 	if key.Context.Epoch.Ordinal >= loss.Epoch || r.From >= loss.Until || len(runs.Between(a.Replica().Holes(), 0, 2)) > 0 {
 		return // a hole that early means that another member has not reported its data yet
 	}
+	loss.From = a.lostFrom(loss, key.Path)
 	until := min(loss.Until, cmp.Or(result.Next, r.Until))
 	if result.Step == 0 {
 		result.Points = lostPoints(result.Points, max(loss.From, result.SamplesFrom), until, r.From)
