@@ -3,11 +3,13 @@ package admin
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"strings"
 	"time"
 
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/internal/settingsfile"
+	"banyan/model"
 
 	"github.com/spf13/cobra"
 )
@@ -91,6 +93,9 @@ func (t *tenantTemplate) add(ctx context.Context, c *cli.Invocation, cmd *cobra.
 		return err
 	}
 	answer, err := client.System(ctx, "add_tenant", texts)
+	if refusal, is := errors.AsType[*model.Error](err); is && strings.Contains(refusal.Detail, "\n") { // one line for each mistake
+		return cli.Refusals{Kind: refusal.Kind, Lines: strings.Split(refusal.Detail, "\n")}
+	}
 	if err != nil {
 		return err
 	}

@@ -5,13 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"banyan/internal/net/egress"
 	"banyan/internal/settingsfile"
+	"banyan/internal/text/tenantpath"
 	"banyan/internal/text/yamlfile"
 	"banyan/model"
 	"banyan/pki"
@@ -73,7 +74,43 @@ func (o *onboarding) plan() (*templatePlan, error) {
 			}
 		}
 	}
+	p.contexts = o.inOrder(p.contexts)
 	return p, nil
+}
+
+var pathInText = regexp.MustCompile(`/[\w./-]+`)
+
+// inOrder puts each edit after that of its parent, and after those of the contexts that its settings name.
+func (o *onboarding) inOrder(edits []*settingsfile.Edit) (ordered []*settingsfile.Edit) {
+	waiting := map[string]*settingsfile.Edit{}
+	for _, e := range edits {
+		waiting[tenantpath.Shorten(e.Path.String(), o.path)] = e
+	}
+	var add func(path string)
+	add = func(path string) {
+		path = tenantpath.Shorten(path, o.path)
+		e := waiting[path]
+		if e == nil {
+			return
+		}
+		add(e.Path.Parent().String())
+		if waiting[path] == nil { // the parent names it
+			return
+		}
+		delete(waiting, path)
+		for _, setting := range e.Settings {
+			for _, named := range pathInText.FindAllString(setting.Value.String(), -1) {
+				if !strings.HasPrefix(tenantpath.Shorten(named, o.path), path+"/") {
+					add(named)
+				}
+			}
+		}
+		ordered = append(ordered, e)
+	}
+	for _, e := range edits {
+		add(e.Path.String())
+	}
+	return ordered
 }
 
 func (o *onboarding) addEdit(p *templatePlan, e *settingsfile.Edit, isInitial bool) error {
@@ -201,20 +238,11 @@ func (o *onboarding) validate(ctx context.Context, p *templatePlan) error {
 		}
 	}
 
-	err := o.apply(ctx, edits, o.path, true)
-	problems, located := errors.AsType[yamlfile.Problems](err)
-	if !located {
-		return err
+	var users []string
+	for _, u := range p.users {
+		users = append(users, o.path.String()+"/users/"+o.loginOf(u))
 	}
-	problems = slices.DeleteFunc(problems, func(problem yamlfile.Problem) bool { // a rota names a user who has yet to be added
-		return slices.ContainsFunc(p.users, func(u settingsfile.TemplateUser) bool {
-			return strings.HasSuffix(problem.Text, oncall.NoUser+strconv.Quote(o.loginOf(u)))
-		})
-	})
-	if len(problems) == 0 {
-		return nil
-	}
-	return refusal(model.KindOf(err), problems)
+	return o.apply(oncall.Expecting(ctx, users), edits, o.path, true)
 }
 
 func refusal(kind model.ErrorKind, problems yamlfile.Problems) error {

@@ -220,7 +220,7 @@ type routes struct {
 }
 
 // Check refuses a route that is malformed, or names a channel that its author may not operate.
-func (c routes) Check(_ context.Context, p *controller.Proposal) error {
+func (c routes) Check(ctx context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
 		return nil
 	}
@@ -244,6 +244,9 @@ func (c routes) Check(_ context.Context, p *controller.Proposal) error {
 		}
 		if places > 0 && !c.service.cfg.Releases.AllRun(releases.Format7) {
 			return invalid.Setting(use.setting, "finish the upgrade first", "an older release would not notify the next user of a rota")
+		}
+		if oncall.IsExpected(ctx, path) {
+			continue
 		}
 		if err := c.service.checkChannel(p, targetRef{use.setting, path}, isTarget); err != nil {
 			return err

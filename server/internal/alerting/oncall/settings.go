@@ -60,10 +60,10 @@ func (s *Service) Check(ctx context.Context, p *controller.Proposal) error {
 			remedy := "name users of the rota's own node"
 			if inTenant {
 				d := s.directoryAt(p.Path)
-				there, remedy = d.Has(name), "name users of the tenant, like "+d.home.Base()+".NAME"
+				there, remedy = d.Has(name) || IsExpected(ctx, d.home.String()+"/users/"+name), "name users of the tenant, like "+d.home.Base()+".NAME"
 			}
 			if !there && !slices.Contains(known, name) {
-				return invalid.Setting(setting, remedy, NoUser+"%.64q", name)
+				return invalid.Setting(setting, remedy, "there is no user %.64q", name)
 			}
 		}
 	}
@@ -205,5 +205,16 @@ func cellsOf(table *model.Table, row []model.Value) controller.Arguments {
 	return cells
 }
 
-// NoUser begins the refusal of a rota that names an unknown user.
-const NoUser = "there is no user "
+type expectedKey struct{}
+
+// Expecting returns a context for a dry run, in which rotas and routes may name users who have yet to be added.
+// Each is given as /tenants/TENANT/users/NAME.
+func Expecting(ctx context.Context, users []string) context.Context {
+	return context.WithValue(ctx, expectedKey{}, users)
+}
+
+// IsExpected reports whether a user was given to Expecting.
+func IsExpected(ctx context.Context, user string) bool {
+	users, _ := ctx.Value(expectedKey{}).([]string)
+	return slices.Contains(users, user)
+}
