@@ -105,7 +105,10 @@ func (n *Node) allModules() []controller.Module {
 	})
 	n.alerts.TellAssignee = notifier.TellAssignee
 	n.tenants.OnCall, n.tenants.Console = onCall, notifier.ConsoleURL
-	reporter := reports.New(reports.Config{Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, Search: n.api.Search, MeasureUsage: n.tenants.MeasureUsage})
+	reporter := reports.New(reports.Config{
+		Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, Search: n.api.Search,
+		MeasureUsage: n.tenants.MeasureUsage, Belongs: n.tenants.Belongs,
+	})
 	n.api.Reports = reporter
 	statusPages := statuspages.New(statuspages.Config{Env: n.env(), Decider: n.router.Decider, Timeline: reporter.Timeline, Console: notifier.ConsoleURL})
 	n.api.StatusPages = statusPages

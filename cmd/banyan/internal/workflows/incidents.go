@@ -8,6 +8,7 @@ import (
 
 	"banyan/cmd/banyan/internal/cli"
 	"banyan/internal/rest"
+	"banyan/internal/text/tenantpath"
 	"banyan/model"
 	"banyan/proto/apiv1"
 
@@ -77,10 +78,19 @@ func listIncidents(c *cli.Invocation, cmd *cobra.Command, q *apiv1.ListIncidents
 	t, now := &cli.Table{}, time.Now()
 	t.Add("ID", "SEVERITY", "STATE", "AGE", "NODE", "OWNER", "ALERTS", "TICKET", "TITLE", "NOTES")
 	for _, in := range all {
-		t.Add(in.GetId(), in.GetSeverity(), in.GetState(), cli.Age(in.GetOpenedAt(), now), in.GetNode(), cli.OrDash(in.GetOwner()),
+		t.Add(in.GetId(), in.GetSeverity(), in.GetState(), cli.Age(in.GetOpenedAt(), now), incidentPlace(in), cli.OrDash(in.GetOwner()),
 			cli.Number(int64(len(in.GetAlerts()))), cli.OrDash(in.GetTicket().GetNumber()), in.GetTitle(), cli.OrDash(incidentNotes(in)))
 	}
 	return c.PrintListing(cmd, t)
+}
+
+// incidentPlace names the node of an incident, and its tenant. The name of a probe begins with that.
+func incidentPlace(in *apiv1.Incident) string {
+	path, _ := model.ParsePath(in.GetPath()) // the root is in no tenant
+	if home, inside := tenantpath.HomeOf(path); inside {
+		return home.Base() + " on " + in.GetNode()
+	}
+	return in.GetNode()
 }
 
 // incidentNotes summarises what is unusual about an incident.

@@ -6,6 +6,7 @@
   import { plural } from '../../format/words';
   import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
+  import { session } from '../../state/session.svelte';
   import { Held } from '../../ui/held.svelte';
   import Status from '../../ui/Status.svelte';
   import Time from '../../ui/Time.svelte';
@@ -21,6 +22,12 @@
     (incident) => incident.id,
     () => pointing && !route.params.wall,
   );
+
+  /** The provider is also told the tenant. The name of a probe begins with that. */
+  function placeOf({ node, path }: Incident): string {
+    const tenant = !session.tenant && /\/tenants\/([^/]+)\/(?!sites\/)/.exec(path)?.[1];
+    return tenant ? `${tenant} on ${sites.titleOf(node)}` : sites.titleOf(node);
+  }
 
   function alertsOf({ alerts, active_alerts }: Incident): string {
     if (!alerts.length) return 'No alerts';
@@ -44,7 +51,7 @@
           {#if gone}<span class="badge">No longer listed</span>{:else}<State {incident} />{/if}
         </span>
         <span class="about soft">
-          <span class="clip">{sites.titleOf(incident.node)}</span>
+          <span class="clip">{placeOf(incident)}</span>
           <span class="clip">{person(incident.owner) || 'No owner'}</span>
           <span class="clip">{alertsOf(incident)}</span>
           <span class="clip">{incident.ticket ? `Ticket ${incident.ticket}` : ''}</span>

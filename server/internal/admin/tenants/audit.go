@@ -107,6 +107,7 @@ func (s *Service) listAudit(ctx context.Context, tenant *tree.Context, function 
 	if function == functionTunnels {
 		return s.TunnelRecords(ctx, log.find, given)
 	}
+	log.onlyEnds = true
 	return audit.ReadPart(ctx, log.find, given)
 }
 
@@ -115,6 +116,8 @@ type auditLog struct {
 	store  *store.Store
 	tenant model.Path
 	scope  auditScope
+	// onlyEnds leaves out the row with which a request began, once another has its outcome.
+	onlyEnds bool
 }
 
 func (l *auditLog) home() model.Path { return l.scope[len(l.scope)-1].Path }
@@ -153,7 +156,7 @@ func (l *auditLog) find(ctx context.Context, q store.AuditQuery) (found []store.
 				return nil, false, err
 			}
 			for i := range rows {
-				if row, shown := l.show(rows[i]); shown && l.matches(&row, &q) {
+				if row, shown := l.show(rows[i]); shown && l.matches(&row, &q) && (q.Outcome != "" || !l.hasEnded(ctx, &rows[i])) {
 					found = append(found, row)
 				}
 			}
@@ -169,6 +172,20 @@ func (l *auditLog) find(ctx context.Context, q store.AuditQuery) (found []store.
 	}
 	found, more = audit.Page(found, q)
 	return found, more, nil
+}
+
+// hasEnded reports whether onlyEnds applies to a row. A tunnel's rows say different things, so both stay.
+func (l *auditLog) hasEnded(ctx context.Context, row *store.AuditRow) bool {
+	begins := row.Outcome == audit.OutcomeBegun || row.Outcome == audit.OutcomeForwarded
+	if !l.onlyEnds || !begins || row.Operation == "tunnel" {
+		return false
+	}
+	path, _ := model.ParsePath(row.Path) // the root if it has none
+	q := store.AuditQuery{After: row.Seq, Before: row.Seq + store.MaxAuditRows, Path: path, Operation: row.Operation, Oldest: true, Limit: 10}
+	later, _, _ := l.store.Audit(ctx, q) // if it fails, the row stays
+	return slices.ContainsFunc(later, func(end store.AuditRow) bool {
+		return end.Request == row.Request && end.Outcome != row.Outcome && end.Who == row.Who && end.What == row.What
+	})
 }
 
 // matches applies the filters that parts leaves out. A path may be relative to the tenant's home.

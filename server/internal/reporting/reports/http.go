@@ -102,6 +102,7 @@ func (s *Service) request(who access.Principal, rawQuery string) (sp *spec, name
 	if err != nil {
 		return nil, "", "", err
 	}
+	s.resolveForTenant(who, values)
 	sp, err = s.specOf(c.Schema.Kind, func(name string) model.Value {
 		if v, replaced := values[name]; replaced {
 			return v
@@ -112,7 +113,7 @@ func (s *Service) request(who access.Principal, rawQuery string) (sp *spec, name
 		sp.title, sp.saved = cmp.Or(c.Label, name), c.Path
 		sp.tenant = place
 	}
-	if logo := given.Get(settingLogo); err == nil && logo != "" && logo != noLogo {
+	if logo := values[settingLogo].Text(); err == nil && logo != "" && logo != noLogo {
 		_, err = findLogo(s.cfg.Tree, s.cfg.Router.Decider(), who, logo)
 	}
 	return sp, name, format, err

@@ -41,6 +41,8 @@ type Config struct {
 	Search func(ctx context.Context, q *apiv1.SearchRequest) (*apiv1.SearchResponse, error)
 	// MeasureUsage returns the present counts of tenants.
 	MeasureUsage func() []usage.Measurement
+	// Belongs reports whether a user is a tenant's.
+	Belongs func(user, tenant *tree.Context) bool
 }
 
 // Service is the module, and the controller of its kinds.

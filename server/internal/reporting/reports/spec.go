@@ -15,6 +15,7 @@ import (
 	"banyan/internal/schedule"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/reporting/reports/tally"
 )
 
@@ -139,6 +140,11 @@ func (s *spec) parsePeriod(get settings) (err error) {
 }
 
 func (s *spec) check() error {
+	for _, name := range s.tenants {
+		if !isolation.ValidName.MatchString(strings.ReplaceAll(name, "*", "x")) {
+			return invalid.Setting(settingTenants, "separate names by commas", "an entry is not a tenant's name, which has lower-case letters, digits and hyphens")
+		}
+	}
 	for _, name := range s.variables {
 		if model.CheckName(strings.ReplaceAll(name, "*", "x")) != nil {
 			return invalid.Setting(settingVariables, "separate names by commas", "%.60q is not a name", name)

@@ -4,7 +4,10 @@ import (
 	"regexp"
 	"strings"
 
+	"banyan/access"
+	"banyan/internal/text/tenantpath"
 	"banyan/model"
+	"banyan/server/internal/core/auth"
 	"banyan/server/internal/core/controller"
 	"banyan/server/internal/core/isolation"
 	"banyan/tree"
@@ -36,6 +39,22 @@ func placeOf(view controller.View, report *tree.Context) (place tenantPlace, fou
 	place.home = isolation.Home(tenant, point.Base())
 	home, there := view.Lookup(place.home)
 	return place, there && len(home.Route) == len(report.Route)
+}
+
+// resolveForTenant lets a tenant's user write the paths of a request relative to the home, as in a saved report.
+func (s *Service) resolveForTenant(who access.Principal, values map[string]model.Value) {
+	name, _, _ := strings.Cut(who.Chain.Person.Name, ".")
+	path, _ := isolation.Root.Child(name) // the root if it is no name
+	tenant, there := isolation.At(s.cfg.Tree, path)
+	user, enabled := auth.EnabledUser(s.cfg.Tree, who.Chain.Person.Name)
+	if !there || !enabled || !s.cfg.Belongs(&user, &tenant) {
+		return
+	}
+	for _, setting := range []string{settingPaths, settingLogo, settingPrices} {
+		if value, given := values[setting]; given {
+			values[setting] = tenantpath.Resolve(value, isolation.HomeOf(&tenant))
+		}
+	}
 }
 
 // tenantsInQuery matches where a worker's path begins in a query.

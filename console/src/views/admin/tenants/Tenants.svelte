@@ -139,7 +139,13 @@
     margin-left: 4px;
     font-weight: 400;
   }
-  .scroll :global(:is(th, td):not(:last-child)) {
-    padding-right: 20px;
+  /* The actions stay in view while a wide table scrolls. */
+  .scroll td:last-child {
+    position: sticky;
+    right: 0;
+    background: var(--surface);
+  }
+  .scroll tr:is(:hover, .selected) td:last-child {
+    background: inherit;
   }
 </style>
