@@ -2,6 +2,7 @@ package server
 
 import (
 	"archive/zip"
+	"encoding/json/jsontext"
 	"fmt"
 	"io"
 	"net/http"
@@ -92,10 +93,15 @@ func tryExport(t *testing.T, c *cloud) {
 			{"settings/home.yaml", "mine-alert"}, {"settings/probes/plant.yaml", "valve"}, {"users.csv", "acme.admin,administer,true"},
 			{"history.jsonl", acme.home + "/devices/pump:setpoint"}, {"history.jsonl", plantSite + "/devices/valve:"},
 			{"events.jsonl", "mine-home"}, {"events.jsonl", "mine-probe"}, {"alerts.jsonl", "mine-alert"}, {"events.jsonl", "mine-alert"},
-			{"incidents.jsonl", "No water"}, {"incidents.jsonl", `{"incident":"`}, {fmt.Sprintf("usage/%d.csv", time.Now().UTC().Year()), ","}, {"README.txt", "export:\nNothing."},
+			{"incidents.jsonl", "No water"}, {"incidents.jsonl", `"incident":"`}, {fmt.Sprintf("usage/%d.csv", time.Now().UTC().Year()), ","}, {"README.txt", "export:\nNothing."},
 		} {
 			if !strings.Contains(files[want[0]], want[1]) {
 				t.Errorf("%s lacks %s: %.2500s", want[0], want[1], files[want[0]])
+			}
+		}
+		for line := range strings.Lines(files["incidents.jsonl"]) {
+			if !jsontext.Value(line).IsValid() { // which refuses duplicate keys
+				t.Errorf("incidents.jsonl has %s", line)
 			}
 		}
 		if all := fmt.Sprint(files); strings.Contains(all, "hush") || strings.Contains(all, "globex") {

@@ -39,7 +39,7 @@ channels and dashboards are. Change quotas and the allow-list with "banyan set".
 		defer noteStrays(ctx, c, client)
 		err := list.Show(ctx, c, client)
 		if model.KindOf(err) == model.KindNotFound { // the tenants folder is created with the first tenant
-			c.Note("There are no tenants: `banyan tenants add NAME` adds one.")
+			c.Note("This node has no tenants: `banyan tenants add NAME` adds one, and `banyan find --kind tenant` lists those of the nodes below.")
 			return nil
 		}
 		return err

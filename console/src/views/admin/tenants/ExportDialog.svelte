@@ -15,7 +15,7 @@
 </script>
 
 <Dialog help="form/export-tenant" title="Export the data of {name}" {close} submit="Download" onsubmit={save}>
-  <p class="soft wrap">
+  <p class="soft">
     The ZIP archive has its settings, users, history, events, alerts, incidents and usage, including those of its
     probes. It has no secrets, and its README.txt says what is missing. This can take several minutes.
   </p>

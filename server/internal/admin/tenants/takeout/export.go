@@ -129,6 +129,10 @@ func (e *export) pageAt(ctx context.Context, path string, query url.Values) (p p
 		}
 	}
 	for _, node := range p.Missing {
+		if node.Reason == "damaged" {
+			e.note("the node %s was restored or has lost event files, so some of its events may be missing", node.Name)
+			continue
+		}
 		e.note("the node %s did not answer in full (%s), so there is only what was copied from it", node.Name, node.Reason)
 	}
 	for _, gap := range p.Gaps {

@@ -155,7 +155,7 @@ func (e *export) writeIncidents(ctx context.Context) {
 				e.lines("", incident)
 				for skip, more := 0, true; more; {
 					p := e.pageAt(ctx, "/incidents/"+in.ID, url.Values{"skip_entries": {strconv.Itoa(skip)}})
-					e.lines(`"incident":`+strconv.Quote(in.ID)+",", p.Timeline...)
+					e.lines("", p.Timeline...)
 					skip += len(p.Timeline)
 					more = p.MoreEntries && len(p.Timeline) > 0
 				}
