@@ -15,6 +15,7 @@ import (
 	"banyan/server/internal/workflows/incidents/index"
 	"banyan/server/internal/workflows/incidents/keeper"
 	"banyan/server/internal/workflows/incidents/timeline"
+	"banyan/tree"
 )
 
 // A call is a request for somebody to respond to an incident: a user has opened, reopened or
@@ -58,6 +59,7 @@ func (s *Service) updateCalls(ctx context.Context, all *index.Snapshot, open kee
 		in := routes[0]
 		for _, other := range routes {
 			a = cmp.Or(a, raised[other.Context.Path])
+			delete(raised, other.Context.Path)
 			if other.Updated > in.Updated {
 				in = other
 			}
@@ -66,8 +68,25 @@ func (s *Service) updateCalls(ctx context.Context, all *index.Snapshot, open kee
 			err = cmp.Or(err, problem)
 		}
 	}
+	for path, a := range raised {
+		if !s.wasRemoved(path) {
+			continue
+		}
+		if problem := s.receiveAgain(ctx, a, alerts.External{Message: a.Message}); model.KindOf(problem) != model.KindUnavailable {
+			err = cmp.Or(err, problem)
+		}
+	}
 	s.overlooked = c.stillOverlooked
 	return err
+}
+
+// wasRemoved reports whether the incident at a path is gone for good, as with a removed tenant. Nobody can resolve it then.
+func (s *Service) wasRemoved(path model.Path) bool {
+	if _, there := s.Tree.Lookup(path); there || isolation.IsMoving(s.Tree, path) {
+		return false
+	}
+	stones := s.Tree.Tombstones(func(at model.Path) bool { return at == path })
+	return slices.ContainsFunc(stones, func(gone tree.Tombstone) bool { return !gone.Withdrawn && len(s.Tree.ByID(gone.ID)) == 0 })
 }
 
 // updateCall raises, acknowledges or clears an incident's alert a, which may be nil. It clears the
