@@ -94,6 +94,9 @@ func (t tenantController) checkCreate(ctx context.Context, p *controller.Proposa
 	if hasAnything(p.Tree, p.Path) || hasMountPoint(p.Tree, p.Path) { // existing contexts were not checked against a tenant's restrictions
 		return model.Errorf(model.KindExists, "there is already something at or below %s", p.Path)
 	}
+	if err := t.checkSuccessor(p); err != nil {
+		return err
+	}
 	if err := t.adoptSettings(p); err != nil {
 		return err
 	}

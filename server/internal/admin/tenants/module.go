@@ -42,7 +42,7 @@ type History interface {
 
 // Erasure deletes what is stored of removed tenants. See erasure.Service.
 type Erasure interface {
-	Inventory(ctx context.Context, tenant *tree.Context, users int) (*model.Table, error)
+	Inventory(ctx context.Context, tenant *tree.Context, users int, naming string) (*model.Table, error)
 	Round(ctx context.Context) (unfinished bool)
 }
 

@@ -28,6 +28,22 @@ func (s *Service) markRemoval(ctx context.Context, p *controller.Proposal) (err 
 	return err
 }
 
+// checkSuccessor refuses a new tenant that would inherit settings. A worker does not list its own to the
+// front node, which shows the refusal to the tenant.
+func (s *Service) checkSuccessor(p *controller.Proposal) error {
+	if hasLeft, _ := erasure.LastDeparture(s.Tree, p.Path); !hasLeft {
+		return nil
+	}
+	if p.By.Link != "" {
+		return erasure.CheckSuccessor(&s.Env, p.Path.Base(), nil)
+	}
+	return erasure.CheckSuccessor(&s.Env, p.Path.Base(), s.visibleTo(p.By))
+}
+
+func (s *Service) visibleTo(by access.Principal) func(*tree.Context) bool {
+	return func(c *tree.Context) bool { return controller.Sees(s.Router.Decider(), by, c) }
+}
+
 // delete removes a tenant with the caller's rights, and returns what goes and what remains. Once it has
 // begun, resumeRemovals finishes it, whichever node fails.
 func (s *Service) delete(ctx context.Context, tenant *tree.Context, by access.Principal, dryRun bool) ([]model.Argument, error) {
@@ -37,7 +53,10 @@ func (s *Service) delete(ctx context.Context, tenant *tree.Context, by access.Pr
 	if err := s.checkDelete(tenant, users, by); err != nil {
 		return nil, err
 	}
-	items, err := s.Erasure.Inventory(ctx, tenant, len(users))
+	goesWithIt := func(c *tree.Context) bool {
+		return slices.ContainsFunc(users, func(user tree.Context) bool { return user.Path.Contains(c.Path) })
+	}
+	items, err := s.Erasure.Inventory(ctx, tenant, len(users), erasure.ListNaming(&s.Env, tenant.Path.Base(), goesWithIt, s.visibleTo(by)))
 	results := []model.Argument{{Name: "items", Value: model.TableValue(items)}}
 	if err != nil || dryRun {
 		return results, err

@@ -22,16 +22,16 @@ func resolved(settings []model.Argument, declared *model.Schema, here, atOwner m
 	for i, s := range settings {
 		if s.Value.Type() == model.TypeRef {
 			settings[i].Value = tenantpath.Resolve(s.Value, here)
-		} else if declared.SettingIndex(s.Name) >= 0 && namesContexts(declared, s.Name) {
+		} else if declared.SettingIndex(s.Name) >= 0 && NamesContexts(declared, s.Name) {
 			settings[i].Value = tenantpath.Resolve(s.Value, atOwner)
 		}
 	}
 	return settings
 }
 
-// namesContexts reports whether a setting's text has paths: by its meaning, or because its form offers
+// NamesContexts reports whether a setting's text has paths: by its meaning, or because its form offers
 // contexts that never move, such as channels.
-func namesContexts(declared *model.Schema, setting string) bool {
+func NamesContexts(declared *model.Schema, setting string) bool {
 	at := declared.Form.Index(setting)
 	offersContexts := at >= 0 && len(declared.Form[at].Kinds) > 0 && declared.Form[at].Syntax != model.SyntaxProfile
 	return offersContexts || declared.Declared(setting).Means.Has(model.HoldsPaths)

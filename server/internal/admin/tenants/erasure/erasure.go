@@ -3,7 +3,8 @@
 //
 // The commit that removes a tenant creates a marker, which is an ordinary context. So it reaches each tier
 // that mounts it, however late, and each erases its own copies. Contexts that only leave the tree, as in a
-// move, a restore or a narrowed export, have no marker. Every step can be repeated after a crash.
+// restore or a narrowed export, have no marker. That of a move erases only events, which the new worker has
+// under new IDs. Every step can be repeated after a crash.
 package erasure
 
 import (
@@ -19,6 +20,7 @@ import (
 	"banyan/internal/backoff"
 	"banyan/model"
 	"banyan/server/internal/core/controller"
+	"banyan/server/internal/core/isolation"
 	"banyan/server/internal/events/eventrecorder"
 	"banyan/server/internal/federation/offsite"
 	"banyan/server/internal/timeseries/history"
@@ -153,7 +155,7 @@ func (s *Service) advance(ctx context.Context, id model.ContextID) (done bool, e
 func (s *Service) expire(ctx context.Context) error {
 	var changes []store.Change
 	for _, c := range controller.DirectlyBelow(s.cfg.Tree, Folder) {
-		if m, valid := markerOf(s.cfg.Tree, &c); valid && m.At < model.TimeOf(s.cfg.Cutoff(markerLifetime)) {
+		if m, valid := markerOf(s.cfg.Tree, &c); valid && s.hasExpired(&m) {
 			changes = append(changes, store.Remove{Target: store.ByID(c.ID)})
 		}
 	}
@@ -174,6 +176,15 @@ func (s *Service) expire(ctx context.Context) error {
 		return nil
 	})
 	return errors.Join(err, commit(ctx, &s.cfg.Env, changes...))
+}
+
+// hasExpired reports whether a marker is old, and no longer reserves a name.
+func (s *Service) hasExpired(m *marker) bool {
+	if m.At >= model.TimeOf(s.cfg.Cutoff(markerLifetime)) {
+		return false
+	}
+	_, nameInUse := isolation.At(s.cfg.Tree, homesOf(s.cfg.Tree, model.Root, m.Name)[0])
+	return nameInUse || CheckSuccessor(&s.cfg.Env, m.Name, nil) == nil
 }
 
 func orderKey(at model.Time, number uint64) string { return fmt.Sprintf("%020d %d", at, number) }

@@ -12,8 +12,8 @@ import (
 	"banyan/tree"
 )
 
-// Inventory lists what the removal of a tenant deletes, and what remains until when.
-func (s *Service) Inventory(ctx context.Context, tenant *tree.Context, users int) (*model.Table, error) {
+// Inventory lists what the removal of a tenant deletes, and what remains until when. naming is from ListNaming.
+func (s *Service) Inventory(ctx context.Context, tenant *tree.Context, users int, naming string) (*model.Table, error) {
 	const removed, kept = "removed", "kept"
 	table := &model.Table{Columns: []model.Column{{Name: "outcome", Type: model.TypeString}, {Name: "what", Type: model.TypeString}, {Name: "detail", Type: model.TypeString}}}
 	add := func(outcome, what, format string, arguments ...any) {
@@ -63,6 +63,12 @@ func (s *Service) Inventory(ctx context.Context, tenant *tree.Context, users int
 	add(kept, "audit rows", "until %s, or as audit_keep says on each other node", date(system.SettingNamed("audit_keep").Duration()))
 	add(kept, "its name", "in %s until %s, for nodes that are offline", Folder, date(markerLifetime))
 	add(kept, "usage counts", "for 25 months, the last until %s", time.Date(now.Year(), now.Month()+26, 0, 0, 0, 0, 0, time.UTC).Format(time.DateOnly))
+	if naming != "" {
+		add(kept, "your settings", "%s: no new tenant gets its name while these name it", naming)
+	}
+	if len(controller.DirectlyBelow(s.cfg.Tree, controller.ExportsPath)) > 0 {
+		add(kept, "settings above", "those that name it would apply to a new tenant of its name: change them there")
+	}
 	add(kept, "your own records", "your alerts, notifications and reports that mention it, until they expire")
 	add(kept, "what was sent", "to sinks, service desks and recipients: delete it there")
 	if probes > 0 {

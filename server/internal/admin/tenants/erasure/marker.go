@@ -62,6 +62,7 @@ type removal struct {
 	Name   string         `json:"name"`
 	Worker string         `json:"worker,omitempty"`
 	At     model.Time     `json:"at"`
+	Moved  bool           `json:"moved,omitempty"` // it has only left this worker
 	Probes []model.NodeID `json:"probes,omitempty"`
 	// Numbers has the first and last number of each range of context IDs, by the first ID of their epoch.
 	Numbers map[model.ContextID][][2]uint64 `json:"numbers"`
@@ -90,12 +91,23 @@ func Mark(ctx context.Context, env *controller.Env, tenant *tree.Context) (chang
 	if err != nil {
 		return nil, err
 	}
+	creation, err := r.creation(env)
+	return append(changes, creation...), err
+}
 
+// MarkMoved returns the changes that create the marker of a tenant that has left this worker, where it had some IDs.
+func MarkMoved(env *controller.Env, name string, ids []model.ContextID) ([]store.Change, error) {
+	r := removal{Name: name, At: model.TimeOf(env.Now()), Moved: true}
+	r.setIDs(ids)
+	return r.creation(env)
+}
+
+func (r *removal) creation(env *controller.Env) ([]store.Change, error) {
 	text, _ := json.Marshal(r) // names, IDs and numbers always encode
 	schema, id := env.Kinds[kindMarker].Schema, env.Commits.NewID()
 	path, err := Folder.Child(fmt.Sprintf("%s.%d.%d", r.Name, id.Epoch.Ordinal, id.Number))
 	settings := []store.Setting{{Name: settingRecord, Value: model.String(string(text))}}
-	return append(changes, store.PutSchema{Schema: schema}, store.Create{ID: id, Path: path, Schema: schema.Hash, Settings: settings}), err
+	return []store.Change{store.PutSchema{Schema: schema}, store.Create{ID: id, Path: path, Schema: schema.Hash, Settings: settings}}, err
 }
 
 func (r *removal) setIDs(ids []model.ContextID) {

@@ -34,9 +34,13 @@ func (s *Service) passFor(m *marker) *pass {
 	t := s.cfg.Tree
 	p := &pass{Config: &s.cfg, marker: m, homes: homesOf(t, m.root, m.Name), gone: map[model.ContextID]bool{}}
 	inside, outside := map[model.NodeID]bool{}, map[model.NodeID]bool{}
+	var markers []tree.Context
 	t.Walk(model.Root, nil, func(c *tree.Context) bool {
 		if m.root.Contains(c.Path) {
 			inside[c.ID.Node] = true
+			if c.Schema.Kind == kindMarker && !m.Moved {
+				markers = append(markers, *c)
+			}
 		} else {
 			outside[c.ID.Node] = true
 		}
@@ -45,7 +49,12 @@ func (s *Service) passFor(m *marker) *pass {
 	})
 
 	ids := m.ids()
-	if !p.nameInUse {
+	for i := range markers { // copied history has the IDs from before its moves too
+		if earlier, valid := markerOf(t, &markers[i]); valid && earlier.Moved && earlier.Name == m.Name && earlier.At <= m.At {
+			ids = append(ids, earlier.ids()...)
+		}
+	}
+	if !p.nameInUse && !m.Moved {
 		ids = append(ids, IDsBelow(t, p.homes...)...)
 	}
 	for _, id := range ids {
@@ -60,8 +69,8 @@ func (s *Service) passFor(m *marker) *pass {
 
 // run reports whether the pass is complete. Events come first, because they are readable until then.
 func (p *pass) run(ctx context.Context) (complete bool, err error) {
-	if err := Events(ctx, &p.Env, p.Logs, slices.Collect(maps.Keys(p.gone)), p.probes); err != nil {
-		return false, err
+	if err := Events(ctx, &p.Env, p.Logs, slices.Collect(maps.Keys(p.gone)), p.probes); err != nil || p.marker.Moved {
+		return err == nil, err
 	}
 	for _, probe := range p.probes {
 		if err := p.Backups.Drop(probe); err != nil {

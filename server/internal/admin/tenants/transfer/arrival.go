@@ -37,13 +37,18 @@ type arrival struct {
 	Problem string `json:"problem,omitempty"` // why it has not started
 }
 
-func (w *Worker) describe(_ context.Context, s *step) (Response, error) {
+func (w *Worker) describe(ctx context.Context, s *step) (Response, error) {
 	to := Destination{
 		links.Successor{Node: w.cfg.ID, Name: w.cfg.Name, Addresses: links.SplitAddresses(w.cfg.Links.ReachedAt())},
 		runas.Heir{Key: w.cfg.Sealer.EnvelopeKey(), Link: s.link},
 	}
 	if s.Facts.ID.IsZero() {
 		return Response{Destination: to}, nil
+	}
+	if hasLeft, moved := erasure.LastDeparture(w.cfg.Tree, s.path); s.Op == OpDescribe && hasLeft && !moved && !w.HasLeft(ctx, s.path) {
+		if err := erasure.CheckSuccessor(&w.cfg.Env, s.Tenant, nil); err != nil {
+			return Response{}, err
+		}
 	}
 	return Response{Destination: to}, w.checkArriving(s.path, &s.Facts)
 }

@@ -248,7 +248,12 @@ func (w *Worker) drop(ctx context.Context, s *step) (Response, error) {
 			probes = append(probes, probe.Node)
 		}
 	}
-	if err := erasure.Events(ctx, &w.cfg.Env, w.cfg.Logs, RemovedBelow(w.cfg.Tree, s.path, w.cfg.ID), probes); err != nil {
+	gone := RemovedBelow(w.cfg.Tree, s.path, w.cfg.ID)
+	if err := erasure.Events(ctx, &w.cfg.Env, w.cfg.Logs, gone, probes); err != nil {
+		return Response{}, err
+	}
+	marker, err := erasure.MarkMoved(&w.cfg.Env, s.Tenant, gone) // for the copies of the tiers above
+	if err != nil {
 		return Response{}, err
 	}
 
@@ -256,7 +261,7 @@ func (w *Worker) drop(ctx context.Context, s *step) (Response, error) {
 	if err != nil {
 		return Response{}, err
 	}
-	err = w.commit(ctx, append([]store.Change{store.Erasure, store.DeleteRecord{Space: departureSpace, Key: s.Tenant}}, parts...)...)
+	err = w.commit(ctx, slices.Concat([]store.Change{store.Erasure}, marker, []store.Change{store.DeleteRecord{Space: departureSpace, Key: s.Tenant}}, parts)...)
 	return Response{Done: true}, err
 }
 
