@@ -598,7 +598,7 @@ func TestAnnouncedAddressesAreNotQuoted(t *testing.T) {
 		l := w.link(true, "elsewhere.example.org:443")
 		l.members = []string{hqAddress + "/admin"}
 		_, dialling := l.dial(t.Context())
-		for _, said := range []string{fmt.Sprint(dialling), fmt.Sprint(w.probe.hub.probe(t.Context(), l, l.members)[0].Wrong)} {
+		for _, said := range []string{fmt.Sprint(dialling), fmt.Sprint(w.probe.hub.probe(t.Context(), l.plan(l.members), l.pkiConfig())[0].Wrong)} {
 			if !strings.Contains(said, "HTTP 302") || strings.Contains(said, "no leader") || strings.Contains(said, "sso.example.org") {
 				t.Error(said)
 			}

@@ -93,7 +93,7 @@ test('the provider moves a tenant to another worker', async ({ browser }) => {
     const page = await net.signIn(browser, 'front', 'admin');
     await go(page, 'tenants');
     await button(page, 'Actions for Acme Water').click();
-    await page.getByRole('menuitem', { name: 'Move to another worker' }).click();
+    await button(page, 'Move to another worker').click();
     await expect(page.getByText(/may be other equipment at w2/)).toBeVisible();
     await expect(button(page, 'Move tenant')).toBeDisabled();
 
