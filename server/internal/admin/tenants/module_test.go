@@ -42,7 +42,7 @@ type noErasure struct{}
 
 func (noErasure) Round(context.Context) bool { return false }
 
-func (noErasure) Inventory(context.Context, *tree.Context, int) (*model.Table, error) {
+func (noErasure) Inventory(context.Context, *tree.Context, int, string) (*model.Table, error) {
 	return &model.Table{Columns: []model.Column{{Name: "what", Type: model.TypeString}}}, nil
 }
 
