@@ -159,7 +159,7 @@ suites:
       - server/internal/federation/upgrades
     tests:
       - .* TestHeavyFleet.*
-      - topologies TestSiteMove.*|Test.*ASiteBelowARegion|TestHeavy(TenantMove|TenantReturns|OfflineProbeFollows).*
+      - topologies TestSiteMove.*|Test.*ASiteBelowARegion|TestHeavy(TenantMove|TenantReturns|OfflineProbeFollows|WaitingProbeFollows).*
 
   - name: cluster
     covers:
