@@ -15,7 +15,6 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/admin/tenants/erasure"
-	"banyan/server/internal/admin/tenants/transfer"
 	"banyan/server/internal/alerting/checks"
 	"banyan/server/internal/alerting/oncall"
 	"banyan/server/internal/core/audit"
@@ -40,6 +39,11 @@ type History interface {
 	MoveCopies(ctx context.Context, peer model.NodeID, move *references.Move) error
 }
 
+// Transfers knows the tenants that have stopped here for a move. See transfer.Worker.
+type Transfers interface {
+	HasLeft(ctx context.Context, tenant model.Path) bool
+}
+
 // Erasure deletes what is stored of removed tenants. See erasure.Service.
 type Erasure interface {
 	Inventory(ctx context.Context, tenant *tree.Context, users int, naming string) (*model.Table, error)
@@ -55,7 +59,7 @@ type Config struct {
 	History  History
 
 	Enrolment *enrolment.Enrolment
-	Transfers *transfer.Worker
+	Transfers Transfers
 	// AtStep is config.Config.Reached.
 	AtStep func(step string)
 }

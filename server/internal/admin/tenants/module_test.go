@@ -38,6 +38,10 @@ func (h *slowHistory) Forget(_ context.Context, below model.Path) (done bool, er
 	return h.calls[below] == 0, nil
 }
 
+type noTransfers struct{}
+
+func (noTransfers) HasLeft(context.Context, model.Path) bool { return false }
+
 type noErasure struct{}
 
 func (noErasure) Round(context.Context) bool { return false }
@@ -51,7 +55,7 @@ func (noErasure) Inventory(context.Context, *tree.Context, int, string) (*model.
 func start(t *testing.T, history *slowHistory) *moduletest.Node {
 	return moduletest.Start(t, func(n *moduletest.Node) []controller.Module {
 		s := New(Config{
-			Env: n.Env, Policies: n.Auth.Policies, Router: n.Router, Logs: n.Logs, History: history,
+			Env: n.Env, Policies: n.Auth.Policies, Router: n.Router, Logs: n.Logs, History: history, Transfers: noTransfers{},
 		})
 		s.Erasure = noErasure{}
 		n.Commits.Room = func(changes []store.Change) error { return s.Admit(changes, nil) }

@@ -48,7 +48,7 @@ var consumptionForm = slices.Concat(model.Form{
 	{Setting: "variables", Basic: true, Example: "energy"},
 	{Setting: "meter_type", Choices: []string{"auto", "rising", "daily", "session", "net", "interval-end", "interval-start", "power"}},
 	{Setting: "reset_time", Syntax: model.SyntaxClock},
-	pricesControl,
+	{Setting: settingPrices, Kinds: []string{kindPriceList}},
 }, periodForm, stepForm)
 
 var queryForm = slices.Concat(model.Form{

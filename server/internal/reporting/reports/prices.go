@@ -16,10 +16,7 @@ const (
 	settingPrices = "prices"
 )
 
-var (
-	prices        = model.TextOption(settingPrices, model.HoldsPaths, "The path of a price list, which adds amounts and a total. Empty is none.")
-	pricesControl = model.Control{Setting: settingPrices, Basic: true, Kinds: []string{kindPriceList}}
-)
+var prices = model.TextOption(settingPrices, model.HoldsPaths, "The path of a price list, which adds amounts and a total. Empty is none.")
 
 var priceListSchema = model.Schema{
 	Kind: kindPriceList, Description: "A currency, a monthly fee and prices with their dates, for consumption and usage reports.",

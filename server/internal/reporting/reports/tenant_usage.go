@@ -35,7 +35,11 @@ var removedTenants = model.MustPath("/tenants/removed.tenants")
 
 func usageSchema() model.Schema {
 	s := schema(kindUsage, "The daily counts of each tenant's devices, probes, users and storage.",
-		slices.Concat(model.Form{{Setting: settingTenants, Basic: true, Example: "acme, harbour"}, pricesControl, {Setting: settingStep, Choices: []string{"day", "week", "month", "none"}}}, periodForm),
+		slices.Concat(model.Form{
+			{Setting: settingTenants, Basic: true, Example: "acme, harbour"},
+			{Setting: settingPrices, Basic: true, Kinds: []string{kindPriceList}},
+			{Setting: settingStep, Choices: []string{"day", "week", "month", "none"}},
+		}, periodForm),
 		model.TextOption(settingTenants, model.Plain, "Names of tenants, separated by commas; * stands for any text. Empty is all that you may see."),
 		period("this-month"), model.Option(settingStep, model.Plain, model.String("none"), "day, week or month; none for the whole period."), prices)
 	s.Traits.Tenants = model.Refused // a tenant's would be on its worker, which has no counts

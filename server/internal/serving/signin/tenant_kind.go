@@ -37,7 +37,7 @@ var tenantSchema = func() model.Schema {
 			d.Description = "The console's address, followed by ?tenant=NAME. Users sign in there. Register exactly this as the client's redirect URI."
 		case settingGroups:
 			d.Default = model.TableValue(&model.Table{Columns: []model.Column{groupColumns[0], {Name: "right", Type: model.TypeString}}})
-			d.Description = "Which group gets which right: view, operate or administer. Users get the highest. Without one they cannot sign in."
+			d.Description = "A table that gives each group one of the rights view, operate and administer. Users get the highest. Without one they cannot sign in."
 		}
 	}
 	return s
