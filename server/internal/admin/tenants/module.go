@@ -80,7 +80,7 @@ type Service struct {
 
 	moves moves
 
-	placing sync.Mutex // keeps placement and new users from overtaking the deletion of a tenant
+	placing controller.Turn // keeps placement and new users from overtaking the deletion of a tenant
 
 	admitting sync.Mutex // held while a tenant's worker is chosen and checked
 	auditing  sync.Mutex // held while the scope of a tenant's audit log is updated
@@ -120,7 +120,8 @@ type account struct {
 func New(cfg Config) *Service {
 	cfg.Log = cfg.Log.Named("tenants")
 	s := &Service{
-		Config: cfg, accounts: map[model.Path]*account{}, deleted: map[model.Path]bool{}, wakeRemover: make(chan struct{}, 1),
+		placing: controller.NewTurn(),
+		Config:  cfg, accounts: map[model.Path]*account{}, deleted: map[model.Path]bool{}, wakeRemover: make(chan struct{}, 1),
 		wakePublisher: make(chan struct{}, 1), wakePlacer: make(chan struct{}, 1), wakeTrimmer: make(chan struct{}, 1),
 		wakeRestorer: make(chan struct{}, 1), wakeProvisioner: make(chan struct{}, 1), admitted: map[model.Path]placement{},
 		wakeAuditor: make(chan struct{}, 1),

@@ -5,7 +5,6 @@ package transfer
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"banyan/internal/backoff"
@@ -121,7 +120,7 @@ type Worker struct {
 	reload         chan struct{} // capacity 1: Settle has work
 	wakeRedirector chan struct{} // capacity 1
 
-	mu sync.Mutex // held during a step, and guards the rest
+	mu controller.Turn // held during a step, and guards the rest
 	// due has the tenants that Settle is to stop or start. It is not stored, because the front node may
 	// have given this node up while it was down.
 	due   map[string]bool
@@ -133,7 +132,7 @@ func New(cfg Config) *Worker {
 	cfg.Log = cfg.Log.Named("tenants")
 	w := &Worker{
 		cfg: cfg, reload: make(chan struct{}, 1), wakeRedirector: make(chan struct{}, 1),
-		due: map[string]bool{}, newID: map[string]map[model.ContextID]model.ContextID{},
+		mu: controller.NewTurn(), due: map[string]bool{}, newID: map[string]map[model.ContextID]model.ContextID{},
 	}
 	links.ServeNodeCall(cfg.Links, Call, w.serve)
 	return w
