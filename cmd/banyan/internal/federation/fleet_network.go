@@ -26,7 +26,7 @@ func newNetworkTest(c *cli.Invocation, use, short, examplePort string) *cobra.Co
 	words := strings.Fields(use)
 	cmd := &cobra.Command{
 		Use: use, Short: short, Args: cobra.ExactArgs(len(words) - 1),
-		Long:    short + `. The exit code is 1 if the test fails. The rights are` + "\n" + `those of "banyan fleet restart". Whoever may open a tunnel to a device may also ping it.`,
+		Long:    short + `. The exit code is 1 if the test fails. The rights are` + "\n" + `those of "banyan fleet restart". A user who may open a tunnel to a device may also ping it.`,
 		Example: "  banyan fleet " + words[0] + " /sites/berlin/devices/switch1" + examplePort,
 	}
 	address := cmd.Flags().String("address", "", "test this `IP` address, which the site lists for tunnels; DEVICE is then the site")

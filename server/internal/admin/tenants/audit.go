@@ -156,7 +156,9 @@ func (l *auditLog) find(ctx context.Context, q store.AuditQuery) (found []store.
 				return nil, false, err
 			}
 			for i := range rows {
-				if row, shown := l.show(rows[i]); shown && l.matches(&row, &q) && (q.Outcome != "" || !l.hasEnded(ctx, &rows[i])) {
+				row, shown := l.show(rows[i])
+				isWanted := shown && l.matches(&row, &q)
+				if isWanted && (q.Outcome != "" || !l.hasEnded(ctx, &rows[i])) {
 					found = append(found, row)
 				}
 			}

@@ -52,8 +52,8 @@ func (s *Service) beginMove(ctx context.Context, tenant *tree.Context, given con
 		Name: name, From: cmp.Or(before.From, tenant.SettingNamed(isolation.SettingWorker).Text()), To: given.Text(isolation.SettingWorker, ""),
 		By: runas.Encode(s.Tree, s.Router.Decider(), by), Step: stepCopying,
 	}
-	force := given["force"].Bool()
-	givesUp := repeated && force && before.Step == stepStarting && !s.reachable(before.To)
+	targetIsLost := before.Step == stepStarting && !s.reachable(before.To)
+	givesUp := targetIsLost && given["force"].Bool()
 	switch {
 	case !s.Router.Decider().Covers(by, model.Everything, model.RightAdminister):
 		return nil, model.Errorf(model.KindDenied, "administer on everything is needed, since the rules of users and other settings follow the tenant")
